@@ -3,14 +3,19 @@
 from __future__ import annotations
 
 import os
+import random
 from decimal import Decimal
 
 import numpy as np
 import pandas as pd
 
+from tests.circuits.statements import model
 from tests.compatibility.examples import EXAMPLES
+from tests.soundness.search.circuit import Circuit
 from tests.soundness.search.declarations import with_null_flags
 from tests.soundness.search.forger import Search
+from tests.soundness.search.mutations import Mutations
+from tests.soundness.search.system import RANGE_TABLE
 from tests.soundness.search.target import Target
 from zkp_nb.table import Table, from_frame
 
@@ -53,3 +58,34 @@ def assert_no_forgery(target: Target, name: str) -> None:
     forgery = search.run(target)
     assert forgery is None, f"A false statement satisfies its programs (seed {SEED}): {forgery}"
     assert search.outcomes["refused"] + search.outcomes["refused by a type proof"] > 0
+
+
+def assert_agrees_with_model(target: Target, seed: str) -> None:
+    """The model evaluates every helper and constraint as the specification says, and shares no code with the search."""
+    rng = random.Random(seed)
+    circuit = Circuit(target, target.statement, rng)
+    system, mutations, seen = circuit.system, Mutations(target, circuit, rng), set()
+    for turn in range(12):
+        system.reset()
+        circuit.write(mutations.draw() if turn else {})
+        circuit.repair([key for key in system.cells if turn % 2 or key in circuit.aux], (), 12)
+        rows = {
+            key: circuit.aux[key].extent.rows if key in circuit.aux else len(target.honest[key])
+            for key in system.cells
+        }
+        circuit.write(
+            {(key, row): 0 for key in rows for row in range(rows[key], system.height)}
+        )  # The model has none.
+        refused = []
+        for at, (program, equations) in enumerate(zip(circuit.programs, system.programs, strict=True)):
+            aux = [system.cells[key][: rows[key]] for key in equations.aux]
+            if program.aux and program.aux[-1].label == RANGE_TABLE:
+                aux.append([0] * program.aux[-1].extent.rows)
+                for row in system.rows[at]:
+                    for each in equations.lookups:
+                        if equations.in_table(row.denominators[each]):
+                            aux[-1][equations.looked_up(row.denominators[each])] += row.numerators[each]
+            refused += model.check(program, target.tables(system.cells), aux)
+        assert bool(refused) == bool(system.violations)
+        seen.add(bool(refused))
+    assert seen == {True, False}

@@ -6,28 +6,24 @@
 from __future__ import annotations
 
 import itertools
-import random
 from collections.abc import Iterator
 from dataclasses import replace
 
 import pytest
 
-from tests.circuits.statements import model
 from tests.circuits.statements.plans.scans.tiny import as_many_rows
 from tests.compatibility.examples import EXAMPLES, OPERATIONS, VARIANTS
 from tests.soundness.search.buckets import BalanceTarget, BucketTarget, ChecksumTarget
-from tests.soundness.search.circuit import Circuit
 from tests.soundness.search.forger import Search
 from tests.soundness.search.models import MisfitTarget, PredictTarget, TrainedTarget
-from tests.soundness.search.mutations import Mutations
 from tests.soundness.search.plans import PLANS, SCANS, WINDOWED
-from tests.soundness.search.system import RANGE_TABLE
 from tests.soundness.search.target import Target, TypeTarget
 from tests.soundness.search.weakening import weakenings
 from tests.soundness.search_helpers import (
     ATTEMPTS,
     SEED,
     TYPED,
+    assert_agrees_with_model,
     assert_no_forgery,
     target_of,
     typed_table,
@@ -206,31 +202,4 @@ def test_a_missing_constraint_is_found(name: str) -> None:
 
 @pytest.mark.parametrize("name", ["filter", "group_by", "unique", "unstack", "slice", "rank", "left_join"])
 def test_the_system_agrees_with_the_model(name: str) -> None:
-    """The model evaluates every helper and constraint as the specification says, and shares no code with the search."""
-    target, rng = target_of(name, "narrow"), random.Random(name)
-    circuit = Circuit(target, target.statement, rng)
-    system, mutations, seen = circuit.system, Mutations(target, circuit, rng), set()
-    for turn in range(12):
-        system.reset()
-        circuit.write(mutations.draw() if turn else {})
-        circuit.repair([key for key in system.cells if turn % 2 or key in circuit.aux], (), 12)
-        rows = {
-            key: circuit.aux[key].extent.rows if key in circuit.aux else len(target.honest[key])
-            for key in system.cells
-        }
-        circuit.write(
-            {(key, row): 0 for key in rows for row in range(rows[key], system.height)}
-        )  # The model has none.
-        refused = []
-        for at, (program, equations) in enumerate(zip(circuit.programs, system.programs, strict=True)):
-            aux = [system.cells[key][: rows[key]] for key in equations.aux]
-            if program.aux and program.aux[-1].label == RANGE_TABLE:
-                aux.append([0] * program.aux[-1].extent.rows)
-                for row in system.rows[at]:
-                    for each in equations.lookups:
-                        if equations.in_table(row.denominators[each]):
-                            aux[-1][equations.looked_up(row.denominators[each])] += row.numerators[each]
-            refused += model.check(program, target.tables(system.cells), aux)
-        assert bool(refused) == bool(system.violations)
-        seen.add(bool(refused))
-    assert seen == {True, False}
+    assert_agrees_with_model(target_of(name, "narrow"), name)

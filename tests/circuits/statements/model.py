@@ -176,6 +176,10 @@ class _Model:
         rows = [_row(public, place) for place in self.places]
         if public["kind"] == "mask":
             return np.array([int(row is not None) for row in rows], object)
+        if public["kind"] == "powers":
+            kind, number = self.program["nodes"][public["base"]]
+            base = {"c": int, "ch": self.challenges.__getitem__}[kind](number)
+            return np.array([0 if row is None else pow(base, row, R) for row in rows], object)
         return np.array([row or 0 for row in rows], object)
 
     def _cells(self, column: Mapping[Place, int]) -> Vector:

@@ -2,7 +2,7 @@
 
 Helpers are not cells here. Their fractions add up to the public ones exactly if the numerators of each denominator
 cancel, so the system keeps a balance for each denominator. The range table cancels any balance of a value that it
-holds, as a forger chooses its multiplicities.
+holds, as a forger chooses its multiplicities. A sum with the powers of a challenge has a balance for each power.
 """
 
 from __future__ import annotations
@@ -67,7 +67,9 @@ class Equations:
         multiset = [at for at, each in enumerate(document["helpers"]) if each["label"].startswith("helper/")]
         fractions = [self._simple(*each) for at in multiset for each in document["helpers"][at]["fractions"]]
         weighted = {
-            at: found for at, each in enumerate(document["sums"]) if (found := self._weighted(each["expr"]))
+            at: found
+            for at, each in enumerate(document["sums"])
+            if (found := self._weighted(each["expr"]) or self._by_power(each["expr"], rng))
         }
         fractions += [fraction for found in weighted.values() for fraction in found]
         self._scalars: dict[int, int] = {}
@@ -133,6 +135,41 @@ class Equations:
                 return [(len(self._nodes) - 1, denominator)]
         return []
 
+    def _by_power(self, at: int, rng: random.Random) -> list[tuple[int, int]]:
+        """The sum of a shift, as fractions with one denominator for each power of `rho`; else nothing.
+
+        Row `i` adds `rho^i (a + b rho)`. A repair can cancel one power at a time, but not the whole sum.
+        """
+        if "shift/rho" not in self._document["challenges"]:
+            return []
+        rho = ["ch", self._document["challenges"].index("shift/rho")]
+        at_zero, at_one = (self._substitute(at, rho, value) for value in (0, 1))
+        if at_zero == at:
+            return []
+        self._document["public"].append({"kind": "index", "rows": R})
+        row = self._add_node("pub", len(self._document["public"]) - 1)
+        power = self._add_node("+", row, self._add_node("c", rng.randrange(R)))
+        next_power = self._add_node("+", power, self._add_node("c", 1))
+        return [(at_zero, power), (self._add_node("-", at_one, at_zero), next_power)]
+
+    def _substitute(self, at: int, rho: list[Any], value: int) -> int:
+        """The node with a value for the challenge, and masks for the columns of its powers."""
+        kind, *args = node = self._nodes[at]
+        public = self._document["public"]
+        if node == rho:
+            return self._add_node("c", value)
+        if kind == "pub" and "base" in public[args[0]] and self._nodes[public[args[0]]["base"]] == rho:
+            public.append({"kind": "mask", "rows": public[args[0]]["rows"]})
+            return self._add_node("pub", len(public) - 1)
+        if kind not in ("+", "-", "*"):
+            return at
+        operands = [self._substitute(arg, rho, value) for arg in args]
+        return at if operands == args else self._add_node(kind, *operands)
+
+    def _add_node(self, *node: Any) -> int:
+        self._nodes.append([*node])
+        return len(self._nodes) - 1
+
     def _analyse(self, at: int, node: list[Any], number: int) -> None:
         """Finds what lies below a node, and its value if it is a scalar."""
         kind, *args = node
@@ -144,6 +181,10 @@ class Equations:
             )
         elif kind in ("aux", "h", "pub", "ch", "c"):
             below = set() if kind == "c" else {(kind, number, *args) if kind == "aux" else (kind, *args)}
+            if kind == "pub" and "base" in self._document["public"][args[0]]:
+                below.add(
+                    ("ch", "base")
+                )  # That of a shuffle is hashed from the cells, so no forger knows it.
             if kind in ("c", "ch"):
                 scalars[at] = int(args[0]) % R if kind == "c" else self._challenges[args[0]]
         else:
@@ -179,7 +220,8 @@ class Equations:
 
         def public(number: int) -> str:
             each = document["public"][number]
-            return f"({'1' if each['kind'] == 'mask' else 'i'} if i < {each['rows']} else 0)"
+            cell = {"mask": "1", "index": "i"}.get(each["kind"]) or f"pow({name(each['base'])}, i, R)"
+            return f"({cell} if i < {each['rows']} else 0)"
 
         def name(at: int) -> str:
             if at in self._scalars:
