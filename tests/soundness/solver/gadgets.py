@@ -6,7 +6,7 @@ from collections.abc import Callable
 from decimal import ROUND_HALF_UP, Decimal
 from itertools import product
 from math import ceil, floor
-from operator import eq, lt, neg
+from operator import eq, ge, lt, neg
 from typing import NamedTuple
 
 import numpy as np
@@ -17,6 +17,8 @@ from tests.compatibility.examples import Frames
 from tests.soundness.search.plans import claim_of_plan
 from tests.soundness.search.system import R
 from tests.soundness.search.target import Target
+from zkp_nb.circuits.plans.inlining import WitnessLayout
+from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.type_safety import unproven_types
 from zkp_nb.formats.plan.expressions import Column, Expr, call
 from zkp_nb.proving.statements.type_safety import type_statements
@@ -29,6 +31,7 @@ SMALL = (7, 0, -12, 3)
 NULLABLE = (7, 0, -12, None)
 TRUTH = (True, False, None)
 CENTS = tuple(map(Decimal, ("1.25", "-2.50", "0.00", "7.49")))
+COMPARISONS = {"<": lt, ">=": ge}
 
 A, B, C = (Column(name=name) for name in "abc")
 
@@ -58,6 +61,31 @@ def _three_valued(dominant):
     return lambda *values: dominant if dominant in values else None if None in values else not dominant
 
 
+def _bins(*tests):
+    """The gadget for a `case` that gives 1, 3, 9, ... by the first true comparison of `a` with a bound, or else -5."""
+    branches = [
+        part
+        for at, (name, bound) in enumerate(tests)
+        for part in (call(name, A, number(bound)), number(3**at))
+    ]
+
+    def reference(a):
+        return next((3**at for at, (name, bound) in enumerate(tests) if COMPARISONS[name](a, bound)), -5)
+
+    return Gadget(call("case", *branches, number(-5)), reference, [SMALL])
+
+
+LEAN_GADGETS = {
+    "ascending-bins": _bins(("<", 0), ("<", 3), ("<", 7)),
+    "bins-from-both-ends": _bins((">=", 7), ("<", 0), (">=", 3)),
+    "shared-product": Gadget(
+        call("*", call("+", call("*", A, B), number(1)), call("-", number(2), call("*", A, B))),
+        lambda a, b: (a * b + 1) * (2 - a * b),
+        [SMALL, SMALL],
+    ),
+}
+"""For the products that version 5 does not store."""
+
 GADGETS = {
     "is-zero": Gadget(call("=", A, number(0)), lambda a: a == 0, [WIDE]),
     "equality": Gadget(call("=", A, B), _unless_null(eq), [NULLABLE, NULLABLE]),
@@ -80,11 +108,21 @@ GADGETS = {
 }
 
 
+def _witness_columns(plan, records, program):
+    """Returns the inline columns and those of the witness table, in the order of the lowering."""
+    layout = WitnessLayout(plan.circuit(Builder(records)))
+    labels = [aux.label for aux in program.aux]
+    columns = {wire: ("aux", 0, labels.index(f"plan/{wire.column}")) for wire in layout.inline}
+    for dataset, wires in zip(plan.witnesses, layout.tabled.values(), strict=True):
+        columns |= {wire: (dataset, at, "value") for at, wire in enumerate(wires)}
+    return [columns[wire] for wire in sorted(columns)]
+
+
 class CompiledGadget:
     """The statement `z = expr` about a table of so many rows, with the type proofs that a verifier demands.
 
     Attributes:
-        inputs, wires, outputs: the variables of the input table, the witness table and the output table.
+        inputs, wires, outputs: the variables of the input table, the witness columns and the output table.
         honest: the prover's witness for each combination of the samples.
     """
 
@@ -107,6 +145,8 @@ class CompiledGadget:
             [at for at, key in enumerate(system.columns) if key[0] in datasets]
             for datasets in (plan.inputs, plan.witnesses, plan.outputs)
         )
+        if plan.inlines:
+            self.wires = [*map(system.columns.index, _witness_columns(plan, records, programs[0]))]
 
         tables = {dataset: subject.table for dataset, subject in target.subjects.items()}
         witnesses = [aux for statement in statements for aux in statement.witness(records, tables)]

@@ -6,19 +6,21 @@ The job `solver` installs cvc5 and runs this file.
 from __future__ import annotations
 
 from functools import cache
+from itertools import product
 
 import pytest
 
-from zkp_nb.circuits.plans.circuit import USUAL
+from zkp_nb.circuits.plans.circuit import LEAN, USUAL
 
 from .conditions import Condition
-from .gadgets import GADGETS, CompiledGadget
+from .gadgets import GADGETS, LEAN_GADGETS, CompiledGadget
 from .queries import determined_cells, second_witness, witness_against
 
 SMALL, MEDIUM, LARGE = SIZES = 200, 5_000, 40_000
 """Row counts with limbs of 11, 13 and 16 bits. In the last, a comparison can stand in for a window."""
 
-VERSIONS = range(2, USUAL + 1)
+VERSIONS = (2, USUAL, LEAN)
+"""Version 4 has the row-wise circuits of version 3."""
 
 SIGN_CHECKED_TWICE = ("division", "remainder", "round")
 """Their division also refuses a negative magnitude. `abs` and the comparisons need every check of the sign."""
@@ -26,7 +28,7 @@ SIGN_CHECKED_TWICE = ("division", "remainder", "round")
 
 @cache
 def compile_gadget(name, rows, version=USUAL):
-    return CompiledGadget(GADGETS[name], rows, version)
+    return CompiledGadget((GADGETS | LEAN_GADGETS)[name], rows, version)
 
 
 def without(removed, conditions):
@@ -57,9 +59,8 @@ def needed_conditions(name, gadget):
     return [condition for condition in own if condition not in spare]
 
 
-@pytest.mark.parametrize("version", VERSIONS)
 @pytest.mark.parametrize("rows", SIZES)
-@pytest.mark.parametrize("name", GADGETS)
+@pytest.mark.parametrize(("name", "version"), [*product(GADGETS, VERSIONS), *product(LEAN_GADGETS, [LEAN])])
 def test_the_inputs_determine_the_output(name, rows, version):
     gadget = compile_gadget(name, rows, version)
     # Contradictory conditions would determine anything.
@@ -68,9 +69,19 @@ def test_the_inputs_determine_the_output(name, rows, version):
     assert determined_cells(gadget.conditions, gadget.inputs, cells) >= set(gadget.outputs) != set()
 
 
-@pytest.mark.parametrize("name", GADGETS)
-def test_each_needed_constraint_stops_a_second_witness(name):
-    gadget = compile_gadget(name, SMALL)
+@pytest.mark.parametrize("name", LEAN_GADGETS)
+def test_a_lean_gadget_has_inline_columns_and_stores_fewer_products(name):
+    lean, usual = (compile_gadget(name, SMALL, version) for version in (LEAN, USUAL))
+    assert any(lean.symbols[cell].as_expr().name.startswith("plan/") for cell in lean.wires)
+    assert len(lean.wires) < len(usual.wires)
+
+
+# For the other bins, the solver does not decide one of these queries in time.
+@pytest.mark.parametrize(
+    ("name", "version"), [*product(GADGETS, [USUAL]), ("ascending-bins", LEAN), ("shared-product", LEAN)]
+)
+def test_each_needed_constraint_stops_a_second_witness(name, version):
+    gadget = compile_gadget(name, SMALL, version)
     needed = needed_conditions(name, gadget)
     assert needed
     for removed in needed:
