@@ -1,11 +1,15 @@
 """The later lanes of a file of bases are unpacked and checked only when a table needs them."""
 
+import numpy as np
+import pandas as pd
 import pytest
 
 from tests.stories.results.bases_helpers import negated, with_point
 from zkp_nb import _core, srs
 from zkp_nb.errors import SetupError
 from zkp_nb.proving import ceremony
+from zkp_nb.proving.local import LocalProver
+from zkp_nb.table import from_frame
 
 DEPTH = srs.MAX_DEPTH
 LANES = 128
@@ -73,3 +77,19 @@ def test_a_wrong_second_half_is_never_used(honest, tmp_path):
         assert grid_files(setup).keys() == {"0.bin"}
     assert not setup.is_intact()
     srs.current_srs(DEPTH, LANES, known=installed(honest))
+
+
+@pytest.mark.slow("methods")
+def test_no_table_is_committed_with_a_wrong_second_half(honest, tmp_path):
+    (tmp_path / "forged").write_bytes(with_wrong_second_half(honest.read_bytes()))
+    rows_of_half = (DEPTH - srs.BLINDING) * LANES // 2
+    small, large = (from_frame(pd.DataFrame({"x": np.arange(rows_of_half + extra)})) for extra in (-1, 1))
+    prover = LocalProver(installed(tmp_path / "forged"))
+    assert prover.commit(small, DEPTH, bytes(32))
+    with pytest.raises(SetupError, match="were not used"):
+        prover.commit(large, DEPTH, bytes(32))
+    # The engine checks them too, for a caller that has not prepared the lanes.
+    with pytest.raises(_core.Rejected, match="the later lanes do not belong"):
+        _core.commit(
+            installed(tmp_path / "forged"), DEPTH, [prover._column(large, 0, "value")], [b"x"], bytes(32)
+        )
