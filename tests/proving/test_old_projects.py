@@ -70,7 +70,7 @@ def test_a_night_asks_the_server_little_and_no_more_as_the_project_ages(served, 
             requests.clear()
             run_night(project, sales_of(night))
             counts.append(len(requests))
-    assert counts[-1] <= counts[5] <= 8
+    assert max(counts[1:]) == counts[1] <= 5
 
 
 @pytest.mark.slow("server")
@@ -82,6 +82,16 @@ def test_a_notebooks_graph_fetches_only_its_ancestors_however_long_their_trail(s
         monkeypatch.setattr("zkp_nb.ledger.lineage.MAX_LINEAGE", 3)
         assert {node.id for node in logged_graph(project, frames=[ids[4]]).nodes} == {*ids[:5]}
         assert graph_of(project, notebook=NotebookNow(frames={ids[4], "on-the-way-1"})).has_more
+
+
+@pytest.mark.slow("server")
+def test_a_changed_copy_is_explained_on_a_server_although_many_results_resemble_it(served, tmp_path):
+    for night in range(3):
+        with closing(Project.connect(served, token(), folder=tmp_path / "project")) as project:
+            changed = run_night(project, sales_of(night)).assign(amount=[1, 2, 3, 4])
+    with closing(Project.connect(served, token(), folder=tmp_path / "project")) as project:
+        reason = why_new_source(project.workspace, project.commit(changed, "changed").id)
+    assert "does not continue the trail of `large" in reason
 
 
 def test_the_ancestry_of_a_lookup_table_leaves_out_the_joins_of_other_nights(tmp_path):

@@ -11,7 +11,7 @@ from __future__ import annotations
 import re
 import sys
 import threading
-from collections.abc import Collection, Iterator, Mapping
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Any, Final
@@ -22,6 +22,7 @@ import pyarrow.compute as pc
 from zkp_nb.circuits.naming import fence
 from zkp_nb.errors import TableError
 from zkp_nb.formats.records import DatasetRecord
+from zkp_nb.ledger.log import Ledger
 from zkp_nb.proving.disclosure.written import Written
 from zkp_nb.proving.project.chains import ancestor_steps
 from zkp_nb.proving.project.committed_tables import Content
@@ -155,7 +156,7 @@ def explain_new_source(workspace: Workspace, content: Content, name: str, *, is_
     closest = [
         other for other in lookalikes if outline.similarity(other) == outline.similarity(lookalikes[0])
     ]
-    results = [other for other in closest if is_result_of_a_step(workspace, other.dataset_id)]
+    results = _results_among(workspace, closest)
     if not results or (not is_source and any(other.dataset_id in workspace.tables for other in lookalikes)):
         return
     earlier = results[0]
@@ -166,6 +167,16 @@ def explain_new_source(workspace: Workspace, content: Content, name: str, *, is_
         return
     record = workspace.ledger.dataset(earlier.dataset_id)
     tell_of_new_source(workspace, content.digest, name, record, outline.difference(earlier))
+
+
+def _results_among(workspace: Workspace, tables: Sequence[Outline]) -> list[Outline]:
+    """Returns the tables that a logged step has made. A server is asked once."""
+    if len(tables) < 2 or isinstance(workspace.ledger, Ledger):
+        return [table for table in tables if is_result_of_a_step(workspace, table.dataset_id)]
+    # An answer that is cut short lacks only distant steps.
+    lineage = workspace.ledger.lineage([table.dataset_id for table in tables], with_descendants=False)
+    made = {output for logged in lineage.entries for output in logged.entry.named().get("outputs", ())}
+    return [table for table in tables if table.dataset_id in made]
 
 
 def _comes_from_columns(workspace: Workspace, dataset_id: str, names: set[str]) -> bool:
