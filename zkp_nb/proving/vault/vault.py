@@ -293,7 +293,7 @@ class Vault:
                 )
             )
         """
-        rows = set()
+        rows = set[tuple[int, str, str]]()
         end = prefix + chr(sys.maxunicode)
         with self._database.reading() as connection:
             while term := connection.execute(last_term, (prefix, end)).fetchone()[0]:
