@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from decimal import Decimal
 from typing import Any, Final
@@ -30,19 +30,28 @@ _UNREADABLE: Final = (StatementError, TableError, ValueError, TypeError, Arithme
 
 def holding(column: Column, value: object) -> Mask:
     """The rows that hold a value, given as a statement or a name writes it."""
-    found = np.zeros(len(column.data[0]), np.bool_)
+    found = np.zeros(column.rows, np.bool_)
     with suppress(*_UNREADABLE):
         read = _read(column, value)
         if column.floats is not None:  # code sees the floats, and a statement their rounded form
             found = float_values(column.floats) == float(read)
         cell = column.type.encode_scalar(read)
-        parts = zip(column.data, cell if isinstance(cell, tuple) else (cell,), strict=True)
-        first, *others = parts
-        rows = np.flatnonzero(equal_to(*first))
-        for vector, own_cell in others:
-            rows = rows[equal_to(vector[rows], own_cell)]
-        found[rows] = True
+        found |= _with_cells(column, cell if isinstance(cell, tuple) else (cell,))
     return found if column.null is None else found & ~column.null
+
+
+def _with_cells(column: Column, cells: Sequence[int]) -> Mask:
+    """Returns the rows whose parts have these cells. A dictionary-encoded column is searched in its dictionary."""
+    parts = [part for part in column.parts if part.label != "null"]
+    coded = [part for part in parts if isinstance(part, CodedPart)]
+    is_coded = len(coded) == len(parts)
+    searched = [part.values for part in coded] if is_coded else [part.cells for part in parts]
+    first, *others = zip(searched, cells, strict=True)
+    is_equal = equal_to(*first)
+    for vector, cell in others:
+        places = np.flatnonzero(is_equal)
+        is_equal[places] = equal_to(vector[places], cell)
+    return is_equal.take(coded[0].codes) if is_coded else is_equal
 
 
 def rows_with(column: Column, value: object) -> int:
