@@ -4,7 +4,9 @@ import json
 import os
 import subprocess
 import sys
+from collections import Counter
 from contextlib import contextmanager
+from functools import partial
 from pathlib import Path
 
 import pandas as pd
@@ -12,8 +14,9 @@ import pytest
 
 import zkp_nb as zkp
 from tests.stories.results.conftest import party
-from tests.verification.trails.conftest import READ, check, kernel
+from tests.verification.trails.conftest import PARTS, READ, SPLIT, STEPS, check, kernel
 from tests.verification.trails.deliveries_helpers import TRACK
+from zkp_nb import _core
 from zkp_nb.notebook import session
 
 pytestmark = pytest.mark.slow("workflows")
@@ -97,6 +100,25 @@ def test_a_second_run_of_untracked_and_tracked_cells_adds_no_step(signed):
         with kernel(*cells):
             logs.append([line.sentence for line in session.project().log(100)])
     assert logs[1] == logs[0]
+
+
+def test_a_second_run_delivers_without_a_proof_an_opening_or_a_commitment(signed, monkeypatch):
+    parts = ", ".join(f"{part}={part}" for part in PARTS)
+    cells = TRACK, READ, *STEPS, *SPLIT, f'zkp.deliver("out", {parts})'
+    calls = Counter()
+
+    def counted(name, function, *args, **options):
+        calls[name] += 1
+        return function(*args, **options)
+
+    for name in ("commit", "prove", "open_table"):
+        monkeypatch.setattr(_core, name, partial(counted, name, getattr(_core, name)))
+    with kernel(*cells):
+        assert calls.keys() == {"commit", "prove", "open_table"}
+    calls.clear()
+    with kernel(*cells):
+        assert not calls
+    assert_confirmed("out", signed)
 
 
 def test_a_block_continues_a_delivery(delivered):
