@@ -133,6 +133,8 @@ class Circuit:
         """Intervals that hold on all rows without relying on the window of a large table."""
         self.bounded: dict[Wire, tuple[int, int]] = {}
         """The intervals that comparisons on all rows prove of committed columns."""
+        self.looked_up: list[tuple[Wire, Wire]] = []
+        """Pairs of committed columns. A lookup proves that each cell of the first is one of the second."""
         self.hides_magnitudes = False
         """The prover takes no windows, and the full width of every range check."""
         self.has_tight_windows = False

@@ -9,7 +9,6 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from fractions import Fraction
-from math import inf
 from typing import Final, NamedTuple
 
 from zkp_nb.circuits.plans.circuit import SMALL, Circuit, Subject
@@ -146,9 +145,9 @@ class ColumnTypes:
         else:
             window = self._choose_window(rows, column, with_units=False)
         if window:
-            (wire,) = number.wires()
-            low, high = self._circuit.bounded.get(wire, (-inf, inf))
-            if not number.low <= low <= high <= number.high:
+            if not any(
+                number.low <= low <= high <= number.high for low, high in self._bounds(*number.wires())
+            ):
                 range_check(rows, number - window.low, window.bits)
         elif is_large:
             return False
@@ -157,6 +156,18 @@ class ColumnTypes:
         else:
             range_check(rows, number - number.low, (number.high - number.low).bit_length())
         return True
+
+    def _bounds(self, wire: Wire) -> Iterator[tuple[int, int]]:
+        """Yields the intervals that other constraints prove of a column, without relying on its window."""
+        circuit = self._circuit
+        if any(wire == source for _, source in circuit.looked_up):
+            return  # Other columns rely on its range check.
+        if wire in circuit.bounded:
+            yield circuit.bounded[wire]
+        sources = {source for key, source in circuit.looked_up if key == wire}
+        for window, number in self._windows.values():
+            if window and number.wire in sources:
+                yield window.low, window.high
 
     def _window_term(self, rows: Rows, column: SourceColumn, window: Window) -> Term:
         wire = Wire(column.source.dataset, rows.count, column.number, step=window.step)

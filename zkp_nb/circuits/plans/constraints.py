@@ -225,6 +225,16 @@ def wires_of(constraint: Constraint) -> Iterator[Wire]:
     return (wire for terms in term_groups(constraint) for term in terms for wire in term.wires())
 
 
+def shuffle_columns(constraints: Iterable[Constraint]) -> set[Wire]:
+    """Returns the columns that must be in a witness table, since the weights of a shuffle are hashed from its id."""
+    return {
+        wire
+        for constraint in constraints
+        if isinstance(constraint, Balance) and isinstance(constraint.right, ShuffleRows)
+        for wire in wires_of(constraint)
+    }
+
+
 def reads_positions(constraints: Iterable[Constraint]) -> bool:
     """Whether any depends on where a row is."""
     return any(wire.part in ("index", "first") for constraint in constraints for wire in wires_of(constraint))

@@ -12,7 +12,7 @@ from typing import TypeAlias, override
 
 from zkp_nb.circuits.plans import integers
 from zkp_nb.circuits.plans.circuit import Circuit
-from zkp_nb.circuits.plans.constraints import Balance, Compiler, ShuffleRows, plain_wires, wires_of
+from zkp_nb.circuits.plans.constraints import Compiler, plain_wires, shuffle_columns, wires_of
 from zkp_nb.circuits.plans.integers import Integers
 from zkp_nb.circuits.plans.terms import Wire
 from zkp_nb.circuits.programs.builder import Builder
@@ -39,21 +39,11 @@ class WitnessLayout:
     def __init__(self, circuit: Circuit) -> None:
         self.plain = plain_wires(circuit.constraints)
         read = {wire for constraint in circuit.constraints for wire in wires_of(constraint)}
-        witnesses = {wire for wire in read if not wire.dataset and wire.part == "value"}
-        self.inline = (witnesses & self.plain) - _shuffle_columns(circuit)
+        witnesses = {wire for wire in read if wire.is_witness}
+        self.inline = (witnesses & self.plain) - shuffle_columns(circuit.constraints)
         self.tabled: dict[int, list[Wire]] = {}
         for wire in sorted(witnesses - self.inline):
             self.tabled.setdefault(wire.rows, []).append(wire)
-
-
-def _shuffle_columns(circuit: Circuit) -> set[Wire]:
-    """The weights of a summed shuffle are hashed from the id of the witness table, which must fix these columns."""
-    return {
-        wire
-        for constraint in circuit.constraints
-        if isinstance(constraint, Balance) and isinstance(constraint.right, ShuffleRows)
-        for wire in wires_of(constraint)
-    }
 
 
 class InlineCompiler(Compiler):
@@ -93,7 +83,7 @@ class InlineCompiler(Compiler):
 
     def _in_table(self, wire: Wire) -> Wire:
         """Returns a witness column as a column of its committed table, and any other as it is."""
-        if wire.dataset or wire.part != "value":
+        if not wire.is_witness:
             return wire
         return Wire(self._witnesses[wire.rows], wire.rows, self._layout.tabled[wire.rows].index(wire))
 

@@ -14,19 +14,10 @@ from itertools import permutations
 from typing import Final
 
 from zkp_nb.circuits.plans import integers
+from zkp_nb.circuits.plans.ascending_keys import require_distinct
 from zkp_nb.circuits.plans.circuit import SMALL, Repetition, Subject
 from zkp_nb.circuits.plans.integers import Places
-from zkp_nb.circuits.plans.keys import (
-    Groups,
-    Key,
-    chain,
-    copy_terms,
-    is_unique,
-    key_ranks,
-    look_up,
-    match,
-    require_distinct,
-)
+from zkp_nb.circuits.plans.keys import Groups, Key, chain, copy_terms, is_unique, key_ranks, look_up, match
 from zkp_nb.circuits.plans.leaks import Leak
 from zkp_nb.circuits.plans.relation import Relation, null_unless, union
 from zkp_nb.circuits.plans.rows import Rows
@@ -167,7 +158,15 @@ class Equijoin:
         wanted = [self.build.live if strategy is Strategy.FOREIGN_KEY else ONE, *terms]
         places = cache(lambda: self._partner_indices(source))
         hit, *taken = look_up(self.probe, self.probe_key.parts, source, self.build_key.parts, wanted, places)
+        if self.probe.circuit.is_lean and self.probe.live == ONE:
+            self._note_looked_up_columns()
         return hit, taken
+
+    def _note_looked_up_columns(self) -> None:
+        """Notes that every left key is a right key, which can prove its type."""
+        for ours, theirs in zip(self.probe_key.order, self.build_key.order, strict=True):
+            if ours.wire and theirs.wire and ours.wire.dataset and theirs.wire.dataset:
+                self.probe.circuit.looked_up.append((ours.wire, theirs.wire))
 
     def count_partners(self) -> tuple[Rows, Term]:
         """The left rows that have partners, and how many."""

@@ -257,12 +257,6 @@ def match(rows: Rows, key: Key, build: Chain, terms: Sequence[Term]) -> tuple[Te
     return hit, [taken.get(term, term).within(term.low, term.high) for term in terms]
 
 
-def require_distinct(rows: Rows, key: Key) -> None:
-    """Requires the keys to be distinct, unless that is proven already."""
-    if not rows.is_key(key.order):
-        chain(rows, key)
-
-
 class Groups:
     """The groups of rows with equal keys. Each is represented by one of its rows, so their number stays hidden.
 

@@ -18,6 +18,7 @@ from zkp_nb.circuits.plans.guide import Guide
 from zkp_nb.circuits.plans.joins import inner_join, outer_join
 from zkp_nb.circuits.plans.lean_filters import first_row_test, first_rows, shuffled_part, tested_row_number
 from zkp_nb.circuits.plans.meaning.resolution import resolve
+from zkp_nb.circuits.plans.one_hot import rewrite_one_hot_flags
 from zkp_nb.circuits.plans.ordering import Order, OrderNotShown, limit_rows
 from zkp_nb.circuits.plans.output import blame_column, require_output
 from zkp_nb.circuits.plans.padding import present_rows
@@ -26,6 +27,7 @@ from zkp_nb.circuits.plans.quantizing import find_quantize_calls, require_quanti
 from zkp_nb.circuits.plans.relation import Relation, union
 from zkp_nb.circuits.plans.rows import Rows
 from zkp_nb.circuits.plans.shuffles import check_shuffles
+from zkp_nb.circuits.plans.spare_columns import drop_spare_columns
 from zkp_nb.circuits.plans.strings.labels import choose_label_encoding
 from zkp_nb.circuits.plans.strings.order import Budget
 from zkp_nb.circuits.plans.ties import Site
@@ -181,6 +183,10 @@ class Lowering:
             from zkp_nb.circuits.plans.gates import rewrite_as_gates  # On first use, like trees.
 
             rewrite_as_gates(self._circuit, limb_bits(largest))
+        if self._circuit.is_lean:
+            shown = {output.dataset for output in outputs}
+            drop_spare_columns(self._circuit, shown)
+            rewrite_one_hot_flags(self._circuit, shown)
         self._circuit.finish({each.extent.rows for each in (*self._sources.values(), *outputs)})
 
     def _published_sort_columns(self) -> list[int]:

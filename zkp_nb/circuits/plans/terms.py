@@ -41,6 +41,11 @@ class Wire(NamedTuple):
     part: str = "value"
     step: int = 1
 
+    @property
+    def is_witness(self) -> bool:
+        """Whether the prover chooses its cells."""
+        return not self.dataset and self.part == "value"
+
 
 Form: TypeAlias = tuple[tuple[tuple[Wire, int], ...], int]
 """A linear form: the coefficient of each wire, and a constant."""

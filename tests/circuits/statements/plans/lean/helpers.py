@@ -3,6 +3,7 @@
 from itertools import product
 
 import numpy as np
+import pytest
 
 from tests.circuits.statements.plans.building import (
     K,
@@ -21,7 +22,9 @@ from tests.circuits.statements.plans.building import (
 from tests.circuits.statements.plans.forger import Forger
 from zkp_nb.circuits.plans import integers
 from zkp_nb.circuits.plans.circuit import LEAN
+from zkp_nb.errors import ProofRejected
 from zkp_nb.formats.plan.shuffles import shuffles_of
+from zkp_nb.verification.verifiers import verify_all
 
 POSITIVE = select(ordered(where(T, ">", K, number(0)), P), X)
 SORTED = select(ordered(T, K, P), X)
@@ -43,3 +46,9 @@ def set_cells(forger, name, cells):
 
 def bit_columns(rows):
     return product((0, 1), repeat=rows)
+
+
+def assert_both_reject(proofs):
+    for verifier in "native", "reference":
+        with pytest.raises(ProofRejected):
+            verify_all(*proofs, verifier=verifier)

@@ -13,6 +13,7 @@ from tests.circuits.statements.plans.forgeries_helpers import proven
 from tests.circuits.statements.plans.lean.helpers import (
     POSITIVE,
     SORTED,
+    assert_both_reject,
     bit_columns,
     deduplicated,
     forge,
@@ -27,7 +28,6 @@ from zkp_nb.circuits.plans.inlining import WitnessLayout
 from zkp_nb.circuits.plans.shuffle_sums import shuffle_sums
 from zkp_nb.circuits.plans.terms import Wire
 from zkp_nb.circuits.programs.usage import Property
-from zkp_nb.errors import ProofRejected
 from zkp_nb.formats.cells.encoding import FIELD_MODULUS
 from zkp_nb.formats.plan import operators as op
 from zkp_nb.formats.plan.expressions import call
@@ -136,12 +136,6 @@ FORGERIES = {
     "a part that is too short": (FIRST_TWO, FIVE, [12], {"has_place_in 0": [0, 0, 1, 0, 0]}, {Zero}),
     "a part that is not listed": (BACKWARD, FIVE, [14, 13], {"has_place_in 0": [0, 0, 0, 1, 1]}, {Zero}),
 }  # fmt: skip
-
-
-def assert_both_reject(proofs):
-    for verifier in "native", "reference":
-        with pytest.raises(ProofRejected):
-            verify_all(*proofs, verifier=verifier)
 
 
 @pytest.mark.parametrize("name", FORGERIES)
