@@ -1,6 +1,6 @@
-"""Pins the programs that the installed build compiles for `plan_cases_v4.py`. It makes no proofs.
+"""Pins the programs that the installed build compiles for the cases of one version. It makes no proofs.
 
-    python -m tests.compatibility.generate_plan_pins tests/compatibility/plan_pins/v4
+    python -m tests.compatibility.generate_plan_pins tests/compatibility/plan_pins/v5
 
 Each version of the statement `plan` has its own folder. That of a released version is never written again.
 """
@@ -25,11 +25,10 @@ from unittest.mock import patch
 import numpy as np
 import pandas as pd
 
-from tests.compatibility import fixtures, plan_features
+from tests.compatibility import fixtures, plan_cases_v4, plan_cases_v5, plan_features
 from tests.compatibility.plan_cases import Case
-from tests.compatibility.plan_cases_v4 import cases
 from zkp_nb.circuits.plans import lowering
-from zkp_nb.circuits.plans.circuit import LATEST, WIDTHS, Circuit
+from zkp_nb.circuits.plans.circuit import LATEST, LEAN, LEAN_FORMAT, WIDTHS, Circuit, Version
 from zkp_nb.circuits.plans.floats import reals
 from zkp_nb.circuits.plans.floats.decoding import codes, floats_of
 from zkp_nb.circuits.plans.floats.leeway import leeway_of
@@ -47,6 +46,8 @@ from zkp_nb.proving.statements.plans.strict_types import with_strict_types
 from zkp_nb.srs import table_depth
 from zkp_nb.table import Table, from_frame
 from zkp_nb.table.padding import pad
+
+CASES = {LATEST: plan_cases_v4.cases, LEAN: plan_cases_v5.cases}
 
 
 def bound(table: Table, name: str) -> BoundTable:
@@ -132,7 +133,7 @@ def result_of(case: Case, inputs: dict[str, BoundTable], width: int) -> pd.DataF
     return pd.DataFrame(columns).reset_index(drop=True)
 
 
-def pin(case: Case) -> dict[str, Any]:
+def pin(case: Case, version: Version = LATEST) -> dict[str, Any]:
     """What a verifier reads of the statement of a case, with the digests of its programs."""
     exprs = [expr for operator in operators_of(case.plan) for expr in expressions_of(operator)]
     frames, needed = case.frames(), {"id", "v", *columns_of(*exprs)}
@@ -166,12 +167,15 @@ def pin(case: Case) -> dict[str, Any]:
     if case.padded:
         size = max(256, 1 << case.rows.bit_length())
         inputs = {name: commit(pad(source.table, size), name) for name, source in inputs.items()}
+    if version == LEAN:
+        inputs = {name: replace(source, newest_format=LEAN_FORMAT) for name, source in inputs.items()}
     with (
+        nullcontext() if case.inlines else patch.object(prover, "inline_layout", return_value=None),
         settings.withholding_choices() if case.withholds else nullcontext(),
         settings.strict_plans() if case.strict else nullcontext(),
         settings.publishing_values() if case.published else nullcontext(),
         # The prover would take the lowest version and the shortest proof, and a verifier accepts any.
-        patch.object(prover, "version_for", return_value=LATEST),
+        patch.object(prover, "version_for", return_value=version),
         patch.object(prover, "choose_scans", return_value=case.scans),
     ):
         statement = prover.state_plan(case.plan, inputs, replace(commit(table, "result"), commit=commit))
@@ -192,9 +196,10 @@ def statement_pin(statement: Any, records: dict[str, DatasetRecord]) -> dict[str
 def main(folder: Path) -> None:
     if folder.exists():
         sys.exit(f"{folder} exists. Released pins are never regenerated.")
-    named = cases()
+    version = int(folder.name.removeprefix("v"))
+    named = CASES[version]()
     with ProcessPoolExecutor(mp_context=get_context("spawn")) as pool:
-        jobs = {name: pool.submit(pin, case) for name, case in named.items()}
+        jobs = {name: pool.submit(pin, case, version) for name, case in named.items()}
     pins = {name: job.result() for name, job in jobs.items() if not job.exception()}
     folder.mkdir(parents=True)
     (folder / "pins.json.xz").write_bytes(lzma.compress(json.dumps(pins).encode(), preset=9))

@@ -43,6 +43,7 @@ class Case:
         withholds: the prover withholds its choices.
         strict, scans: as in the statement.
         published: its receipt holds the values of the output.
+        inlines: in version 5, the prover may use inline columns.
     """
 
     plan: op.Plan
@@ -60,6 +61,7 @@ class Case:
     strict: bool = False
     scans: str = "all"
     published: bool = False
+    inlines: bool = True
 
     def frames(self) -> dict[str, pd.DataFrame]:
         right = pd.DataFrame(self.right).convert_dtypes()

@@ -56,13 +56,30 @@ _GADGETS = {
 }
 """Circuits that no dispatch table lists: their owner in `zkp_nb.circuits.plans`, and what it calls for them."""
 
+_LEAN_GADGETS = {
+    "counted rows": ("placement", "count_before"),
+    "steps to the next row": ("ordering", "next_row_terms"),
+    "parts of a shuffle": ("lean_filters", "has_place_in"),
+    "first rows": ("lean_filters", "is_first_of_key"),
+    "ascending keys": ("ascending_keys", "next_row_terms"),
+    "keys that are looked up": ("joins:Equijoin", "_note_looked_up_columns"),
+    "output columns in place of copies": ("spare_columns", "_constraint_with"),
+    "one-hot flags": ("one_hot", "_rewrite_if_chosen"),
+    "products of sign bits": ("sign_bits", "_multiply_forms"),
+    "intermediate strings": ("strings.scratch:ScratchTable", "read"),
+    "comparisons by automaton": ("strings.nested", "equals_constant"),
+}
+
+LEAN_FEATURES = {*_LEAN_GADGETS, "inlines", "sums_shuffles"}
+"""Those that need a pin of version 5."""
+
 
 def _options(model: type, field: str) -> tuple[str, ...]:
     return get_args(model.model_fields[field].annotation)
 
 
 def required() -> set[str]:
-    """The features of the newest version of `plan`, read from the dispatch tables and types of the installed code."""
+    """The features of version 4 of `plan`, read from the dispatch tables and types of the installed code."""
     measures = [name for name in _options(op.Measure, "function") if name not in op.PAIRED]
     aggregates = [name for name in measures if name not in (*RANKS, "lag")]
     distinct = [f"{name} distinct" for name in aggregates if name not in ("first", "last")]
@@ -134,7 +151,7 @@ def recording(statement: PlanStatement) -> Iterator[set[str]]:
             (tabulation, "_Table", used, lambda _, table, *__: f"table of {table.rows} combinations"),
             *(
                 (resolve_name(f"zkp_nb.circuits.plans.{owner}"), name, used, lambda *_, label=label: label)
-                for label, (owner, name) in _GADGETS.items()
+                for label, (owner, name) in (_GADGETS | _LEAN_GADGETS).items()
             ),
             (joins.Equijoin, "partner", strategies, lambda _, strategy, terms: strategy.name),
             (joins.Equijoin, "count_partners", strategies, lambda _: "PAIRS"),
@@ -160,7 +177,7 @@ def _stated(statement: PlanStatement) -> set[str]:
     used = {f"width {statement.width}", f"scans {statement.scans}"}
     if without_tie_breaks(statement.plan) != statement.plan:
         used.add("tie breaks")
-    used |= {name for name in _STATEMENT_FIELDS if getattr(statement, name)}
+    used |= {name for name in (*_STATEMENT_FIELDS, "inlines") if getattr(statement, name)}
     for shuffle in shuffles_of(statement.plan):
         used.add(f"shuffle {shuffle.generator}")
         used |= {f"shuffle {name}" for name in _RECIPE_FIELDS if getattr(shuffle, name)}

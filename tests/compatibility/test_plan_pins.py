@@ -9,9 +9,9 @@ from pathlib import Path
 import pytest
 
 from tests.compatibility import fixtures, plan_features
-from zkp_nb.circuits.plans.circuit import LATEST
+from zkp_nb.circuits.plans.circuit import LATEST, LEAN
 
-PINS = {f"v{version}": fixtures.plan_pins(version) for version in range(1, LATEST + 1)}
+PINS = {f"v{version}": fixtures.plan_pins(version) for version in range(1, LEAN + 1)}
 for group in "shared", "times", "shortcuts", "shuffles", "mixed", "features":
     stored = Path(__file__).with_name("plan_pins") / f"{group}.json.xz"
     PINS[group] = json.loads(lzma.decompress(stored.read_bytes()))
@@ -37,3 +37,9 @@ def test_every_feature_has_a_pin() -> None:
     assert sorted(plan_features.required() - pinned) == [], (
         "Add cases to plan_cases_v4.py and pin them in a new version: see docs/compatibility.md."
     )
+
+
+def test_every_lean_circuit_has_a_pin() -> None:
+    pins = PINS[f"v{LEAN}"].values()
+    assert {pin["statement"]["parameters"]["version"] for pin in pins} == {LEAN}
+    assert {feature for pin in pins for feature in pin["features"]} >= plan_features.LEAN_FEATURES
