@@ -6,6 +6,7 @@ from collections.abc import Iterator
 
 import pytest
 
+from tests.compatibility import plan_features
 from tests.soundness.search.forger import Search
 from tests.soundness.search.lean_plans import INTERMEDIATE_STRINGS, LEAN_PLANS, as_lean
 from tests.soundness.search.plans import PLANS
@@ -14,6 +15,7 @@ from tests.soundness.search.weakening import weakenings
 from tests.soundness.search_helpers import assert_agrees_with_model, assert_no_forgery
 from zkp_nb.circuits.plans.circuit import LEAN
 from zkp_nb.circuits.programs import ranges
+from zkp_nb.circuits.programs.builder import Builder
 
 pytestmark = pytest.mark.slow("circuits", one_in=12)
 
@@ -47,6 +49,16 @@ def test_no_lean_plan_is_forged(name: str, inline_columns: None) -> None:
 def test_no_lean_plan_with_witness_tables_is_forged(name: str) -> None:
     with as_lean(inlines=False):
         assert_no_forgery(Target(LEAN_PLANS[name]), f"tabled/{name}")
+
+
+def test_the_targets_use_every_lean_circuit(inline_columns: None) -> None:
+    used = set()
+    for frames in (*LEAN_PLANS.values(), INTERMEDIATE_STRINGS):
+        target = Target(frames)
+        with plan_features.recording(target.statement) as features:
+            target.statement.circuit(Builder(target.records))
+        used |= features
+    assert plan_features.LEAN_FEATURES - used == set()
 
 
 @pytest.mark.parametrize("name", ["count", "packed-position", "first-rows", "part"])

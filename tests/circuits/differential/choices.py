@@ -12,7 +12,7 @@ from unittest.mock import patch
 import pyarrow as pa
 
 from tests.circuits.statements.plans.scans.tiny import as_many_rows
-from zkp_nb.circuits.plans import column_types, joins, lowering, rows
+from zkp_nb.circuits.plans import ascending_keys, column_types, joins, lowering, one_hot, rows
 from zkp_nb.circuits.plans.circuit import WIDTHS, Circuit, Subject
 from zkp_nb.circuits.plans.floats import compact
 from zkp_nb.circuits.plans.floats.leeway import Leeway
@@ -78,7 +78,8 @@ class Choices(NamedTuple):
         if self.gadgets == "large":
             # The row counts from which the prover picks limbs, spaces for groups, and compact floats.
             overrides += [
-                patch.object(module, "SMALL", 0) for module in (column_types, joins, lowering, rows)
+                patch.object(module, "SMALL", 0)
+                for module in (ascending_keys, column_types, joins, lowering, one_hot, rows)
             ]
             overrides += [patch.object(compact, "LARGE", 1)]
         if self.gadgets == "scans":

@@ -9,13 +9,31 @@ from unittest.mock import patch
 
 import pandas as pd
 
-from tests.circuits.statements.plans.building import K, P, S, T, X, by, number, ordered, select, string, where
+from tests.circuits.statements.plans.building import (
+    J,
+    K,
+    M,
+    P,
+    Q,
+    S,
+    T,
+    U,
+    X,
+    by,
+    joined,
+    number,
+    ordered,
+    select,
+    string,
+    where,
+)
 from tests.circuits.statements.plans.lean.helpers import POSITIVE, SORTED, deduplicated
 from tests.circuits.statements.plans.shuffles_helpers import FIRST_TWO, PLACE
 from tests.compatibility.examples import Frames
+from zkp_nb.circuits.plans import ascending_keys, one_hot
 from zkp_nb.circuits.plans.circuit import LEAN_FORMAT
 from zkp_nb.formats.plan.expressions import Column, call
-from zkp_nb.formats.plan.operators import Filter, Plan, Sort
+from zkp_nb.formats.plan.operators import Filter, Plan, Sort, tables_of
 from zkp_nb.proving.claim import Claim
 from zkp_nb.proving.statements.plans import statement as prover
 
@@ -29,27 +47,36 @@ _SOURCE = pd.DataFrame(
         "s": ["a", "b", "a", "c", "b"],
     }
 )
+_LOOKUP = pd.DataFrame({"j": [0, 1, 2], "m": [7, 8, 9]})
 
 
 @contextmanager
 def as_lean(*, inlines: bool) -> Iterator[None]:
-    """Lets the prover take version 5 and summed shuffles for tables of any size."""
+    """Lets the prover take all lean circuits and summed shuffles for tables of any size."""
     layout = prover.inline_layout if inlines else lambda _: None
-    with patch.multiple(
-        prover, _allows_lean=lambda *_: True, _newest_format=lambda _: LEAN_FORMAT, inline_layout=layout
+    with (
+        patch.multiple(
+            prover, _allows_lean=lambda *_: True, _newest_format=lambda _: LEAN_FORMAT, inline_layout=layout
+        ),
+        patch.object(ascending_keys, "SMALL", 1),
+        patch.object(one_hot, "SMALL", 1),
     ):
         yield
 
 
 def _target(plan: Plan, columns: str, **result: list[object]) -> Frames:
     """`columns` has the one-letter names of those that the plan reads, so that no attempt is spent on others."""
-    source = _SOURCE[[*columns]]
-    claim = Claim("plan", lambda output: prover.state_plan(plan, {"t": output.resolve(source)}, output))
+    frames = {name: {"t": _SOURCE[[*columns]], "u": _LOOKUP}[name] for name in tables_of(plan)}
+
+    def state(output):
+        return prover.state_plan(plan, {name: output.resolve(frames[name]) for name in frames}, output)
+
     child = pd.DataFrame({name: pd.array(cells) for name, cells in result.items()})
-    return Frames(child, [claim], None, [source], narrow=True)
+    return Frames(child, [Claim("plan", state)], None, [*frames.values()], narrow=True)
 
 
-_BINS = call("case", call("<", K, number(1)), number(5), call("<", K, number(2)), number(7), number(9))
+_BOUNDS = [call("<", K, number(bound)) for bound in (1, 2, 3)]
+_BINS = call("case", _BOUNDS[0], number(5), _BOUNDS[1], number(7), _BOUNDS[2], number(9), number(4))
 _LATER_PART = where(T, ">=", PLACE, number(2))
 
 LEAN_PLANS = {
@@ -69,7 +96,13 @@ LEAN_PLANS = {
         select(ordered(Filter(input=T, predicate=call("not", call("is_null", Y))), P), Y), "y", y=[4, 4, 6, 7]
     ),
     "sign-bits": _target(select(ordered(T, P), x=_BINS), "k", x=[9, 5, 9, 7, 5]),
+    "ascending-keys": _target(select(ordered(joined(T, U, call("=", K, J)), P, Q), M), "k", m=[9, 7, 9, 8, 7]),
+    "one-hot": _target(
+        select(ordered(T, P), **{f"is{label}": call("=", K, number(label)) for label in range(3)}), "k",
+        **{f"is{label}": (_SOURCE.k == label).tolist() for label in range(3)},
+    ),
 }  # fmt: skip
+LEAN_PLANS["looked-up-keys"] = replace(LEAN_PLANS["ascending-keys"], narrow=False)
 LEAN_PLANS["first-of-packed-texts"] = replace(LEAN_PLANS["first-of-texts"], packed=True)
 
 INTERMEDIATE_STRINGS = _target(
