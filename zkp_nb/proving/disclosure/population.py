@@ -68,6 +68,7 @@ class Population:
         self._others = others
         self._least = least
         self._strings: dict[Column, counting.Strings] = {}
+        self._hashed_holders: dict[tuple[Table, str], set[Column]] = {}
         self._counts: dict[tuple[str, str | None], int] = {}
 
     def people_with(self, value: object, name: str | None = None) -> int:
@@ -162,10 +163,17 @@ class Population:
 
     def _holders(self, tables: Collection[Table], value: object, name: str | None) -> Iterator[_Holder]:
         for table in tables:
+            hashed = self._hashed_columns_with(table, value) if isinstance(value, str) else ()
             for column in table.columns:
-                is_related = column.name == name or (isinstance(value, str) and column.type.is_hashed)
-                if is_related and self.rows_with(column, value):
+                if column in hashed or (column.name == name and self.rows_with(column, value)):
                     yield _Holder(table, column)
+
+    def _hashed_columns_with(self, table: Table, text: str) -> set[Column]:
+        """Searches once, since a new column's name is asked about for every column that it may have come from."""
+        if (table, text) not in self._hashed_holders:
+            hashed = (column for column in table.columns if column.type.is_hashed)
+            self._hashed_holders[table, text] = {column for column in hashed if self.rows_with(column, text)}
+        return self._hashed_holders[table, text]
 
     def _is_list_entry(self, holder: _Holder) -> bool:
         """Whether a column lists groups, each once, in a table that names no people."""
