@@ -26,6 +26,8 @@ def has_row_local_witness(statement: Statement, records: Records) -> bool:
         from zkp_nb.circuits.plans.statement import PlanStatement
 
         assert isinstance(part, PlanStatement)
+        if part.inlines:  # Such a column may depend on all rows.
+            return False
         return not reads_positions(part.cached_circuit(Builder(records)).constraints)
 
     return not getattr(statement, "shares_circuit", False) and all(map(is_local, statement.parts))

@@ -67,7 +67,9 @@ def test_a_filter_as_a_plan_may_leave_a_partition_without_rows(project, readings
     assert project.prove(frame[frame.level >= 10], [claim], parents=parent).verify().ok
 
 
-def test_the_choices_are_those_of_the_whole_table(project, readings, tmp_path):
+def test_the_choices_are_those_of_the_whole_table(project, readings, tmp_path, monkeypatch):
+    # Workers state a plan without lean circuits.
+    monkeypatch.setattr("zkp_nb.proving.statements.plans.statement._allows_lean", lambda *_: False)
     whole, (step, claim) = readings[["level"]][: 2 * ROWS // 3 + 2000], STEPS["clip"]
     whole = whole.assign(level=whole.level.where(whole.level < 60_000, 1))
     frame = dd.from_pandas(whole, npartitions=4)

@@ -44,11 +44,11 @@ def test_both_verifiers_accept_a_filter(project, loans):
 
 
 @pytest.mark.slow("server")
-def test_a_plan_has_version_2_and_needs_no_type_proof(project, loans):
+def test_a_lean_plan_needs_no_type_proof(project, loans):
     parent, sql = project.commit(loans, "loans"), "SELECT SUM(id * age) AS total FROM loans WHERE age >= 90"
     result = (loans.id * loans.age)[loans.age >= 90].agg(["sum"]).to_frame("total").reset_index(drop=True)
     receipt = project.prove(result, [zkp.query(sql)], parents=parent)
-    assert receipt.file.entry.statement["parameters"]["version"] == 3
+    assert receipt.file.entry.statement["parameters"]["version"] == 5
     assert not receipt.file.entry.type_proofs
     assert zkp.verify(receipt, verifier="both").ok
 
