@@ -37,6 +37,11 @@ class Part:
         assert self.cells.flags.c_contiguous
         self.cells.flags.writeable = False
 
+    def __setstate__(self, state: dict[str, Any]) -> None:
+        # Dask unpickles arrays in place in a message, at any offset, and the core refuses a misaligned one.
+        for name, value in state.items():
+            vars(self)[name] = np.require(value, requirements="A") if isinstance(value, np.ndarray) else value
+
     @property
     def nbytes(self) -> int:
         """The memory that its cells take in this process."""
