@@ -26,6 +26,18 @@ CAPABILITIES: Final = {
 }
 """Headers of the answer to `OPTIONS`."""
 
+VERSION_PARAMETER: Final = {
+    "parameters": [
+        {
+            "name": "Tus-Resumable",
+            "in": "header",
+            "required": True,
+            "schema": {"type": "string", "enum": [VERSION]},
+        }
+    ]
+}
+"""Part of the OpenAPI document: the header that `check_version` requires."""
+
 _UPLOAD: Final = re.compile(r"/api/v1/jobs/[^/]+/uploads/[^/]+$")
 
 

@@ -258,7 +258,7 @@ async def get_capabilities(_: Prover, job_id: JobId, number: UploadNumber) -> Re
 
 @router.head(
     "/jobs/{job_id}/uploads/{number}", responses=responses(404, 412), response_class=Response,
-    operation_id="getUploadOffset",
+    operation_id="getUploadOffset", openapi_extra=tus.VERSION_PARAMETER,
 )  # fmt: skip
 async def get_offset(request: Request, caller: Prover, job_id: JobId, number: UploadNumber) -> Response:
     """How far an upload is: `Upload-Offset` of `Upload-Length`."""
@@ -272,8 +272,9 @@ async def get_offset(request: Request, caller: Prover, job_id: JobId, number: Up
 
 
 @router.patch(
-    "/jobs/{job_id}/uploads/{number}", status_code=204, openapi_extra=_PIECE, operation_id="continueUpload",
+    "/jobs/{job_id}/uploads/{number}", status_code=204, operation_id="continueUpload",
     responses=responses(400, 404, 408, 409, 412, 413, 415, 460), response_class=Response,
+    openapi_extra=_PIECE | tus.VERSION_PARAMETER,
 )  # fmt: skip
 async def continue_upload(
     request: Request,
