@@ -28,7 +28,7 @@ from zkp_nb.progress import Progress
 from zkp_nb.proving import Task
 from zkp_nb.proving.disclosure.gate import Gate
 from zkp_nb.proving.project.committed_tables import CommittedTables
-from zkp_nb.proving.project.row_order import unordered_inputs
+from zkp_nb.proving.project.row_order import note_order_origin, unordered_inputs
 from zkp_nb.proving.types import TypeProver, blank_proofs
 from zkp_nb.receipt import Dataset, Receipt, Timings
 from zkp_nb.srs import known_key
@@ -128,6 +128,8 @@ class Recorder:
         # Witness tables are logged with their proof, so that a failed proof leaves no records.
         records = [record for record in task.records.values() if record.made_for_a_proof]
         index = self.append(*(DatasetEntry(record=record) for record in records), entry)
+        if entry.unordered:
+            note_order_origin(self._ledger, self._tables.vault, entry.unordered[0])
         return self.receipt(index, prove=proven - started, verify=time.perf_counter() - proven)
 
     def _build_task(self, statement: Statement) -> Task:

@@ -2,17 +2,21 @@
 
 from __future__ import annotations
 
+import json
 from collections.abc import Collection
 from contextlib import suppress
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Final, NamedTuple
 
-from zkp_nb.circuits.exactness import unordered_tables
+from zkp_nb.circuits.exactness import unordered_tables, unproven_columns
 from zkp_nb.circuits.statement import Records, Statement, UnknownStatement, parse
 from zkp_nb.formats.records import ProofEntry
 from zkp_nb.ledger import Ledger
 
 if TYPE_CHECKING:
     from zkp_nb.ledger.remote import RemoteLedger
+    from zkp_nb.proving.vault.vault import Vault
+
+_NOTE: Final = "order origin "
 
 
 def unordered_inputs(
@@ -30,7 +34,29 @@ def order_sensitive_inputs(statement: Statement, records: Records) -> list[str]:
     return [*dict.fromkeys(table for part in reading for table in part.order_sensitive_inputs(records))]
 
 
-def order_origin(ledger: Ledger, table: str) -> str:
+class OrderOrigin(NamedTuple):
+    """The result of the first step that left the order of a table's rows open."""
+
+    id: str
+    name: str
+    has_unproven_columns: bool
+
+
+def note_order_origin(ledger: Ledger | RemoteLedger, vault: Vault, table: str) -> None:
+    """Keeps where a table's unproven order began, so that a view can say so without asking a server."""
+    origin_id = _order_origin(ledger, table)
+    makers = (logged.entry for logged in ledger.find(origin_id, ("outputs",)))
+    origin = OrderOrigin(origin_id, ledger.dataset(origin_id).name, bool(unproven_columns(makers)))
+    vault.put_note(_NOTE + table, table, json.dumps(origin))
+
+
+def noted_order_origin(vault: Vault, table: str) -> OrderOrigin | None:
+    """Returns what `note_order_origin` has kept, if anything."""
+    note = vault.note(_NOTE + table)
+    return OrderOrigin(*json.loads(note)) if note else None
+
+
+def _order_origin(ledger: Ledger | RemoteLedger, table: str) -> str:
     """The first table on the way to one in unproven order whose own step leaves its order open."""
     unordered = tables_with_unproven_order(ledger, [table], {})
     while True:

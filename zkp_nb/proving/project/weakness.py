@@ -14,9 +14,8 @@ from zkp_nb.circuits.naming import fence
 from zkp_nb.circuits.statement import parse
 from zkp_nb.circuits.wording import names_of
 from zkp_nb.formats.records import ProofEntry
-from zkp_nb.ledger import Ledger
 from zkp_nb.proving.project.remedies import draw_remedy, draws_rows, order_remedy
-from zkp_nb.proving.project.row_order import order_origin
+from zkp_nb.proving.project.row_order import noted_order_origin
 from zkp_nb.proving.vault.step_notes import StepNote, StepNotes
 from zkp_nb.util.reasons import Reason, as_reason
 from zkp_nb.verification.verdict import output_ids
@@ -82,16 +81,16 @@ def _remedy_for(cause: Cause | None, code: StepNote | None) -> str:
 
 def _why_unordered(workspace: Workspace, dataset_id: str) -> Reason:
     """Names the first step that left the order of a table's rows open, with the remedy for that step."""
-    if not isinstance(workspace.ledger, Ledger):
+    vault = workspace.tables.vault
+    origin = noted_order_origin(vault, dataset_id)
+    if origin is None:
         return Reason("", "Fix that order in the step that leaves it open.")
-    vault, origin = workspace.tables.vault, order_origin(workspace.ledger, dataset_id)
-    code = StepNotes(vault).get(origin)
+    code = StepNotes(vault).get(origin.id)
     place = f", in {code.place}," if code and code.place else ""
-    cause = f"The step to {fence(workspace.ledger.dataset(origin).name)}{place} leaves that order open."
-    noted_cause, rewrite = json.loads(vault.note(_NOTE + origin) or '["", ""]')
-    makers = (logged.entry for logged in workspace.ledger.find(origin, ("outputs",)))
+    cause = f"The step to {fence(origin.name)}{place} leaves that order open."
+    noted_cause, rewrite = json.loads(vault.note(_NOTE + origin.id) or '["", ""]')
     # The order may rest on such a column, and then no argument of the sort would help.
-    remedy = _COLUMNS_FIRST if unproven_columns(makers) else order_remedy(code)
+    remedy = _COLUMNS_FIRST if origin.has_unproven_columns else order_remedy(code)
     return Reason(f"{cause} {noted_cause}".strip(), rewrite or remedy)
 
 
