@@ -32,4 +32,4 @@ try:
 except ZkpError as error:
     print(error)
 """
-    assert 'pip install "cachetools>=5.5"' in python(code)
+    assert 'There is no joserfc. Run: pip install "cachetools>=' in python(code)

@@ -114,7 +114,7 @@ def test_keyboard_alone(page: Page, jupyter: Jupyter, at_work: Path, shot: Shot)
     page.keyboard.press("ArrowDown")
     page.keyboard.press("Enter")
     told = page.get_by_role("region", name="About the chosen frame")
-    assert "WHERE y > 3" in told.inner_text()
+    assert "y > 3 in cell 3" in told.inner_text()
     assert page.evaluate("document.activeElement.getAttribute('aria-pressed')") == "true"
     shot("panel-chosen")
     for _ in ("Overview", "its code", "its cell", "its receipt"):
