@@ -12,12 +12,14 @@ import time
 from collections.abc import Iterator
 from contextlib import contextmanager, nullcontext
 from pathlib import Path
+from statistics import median
 from tempfile import TemporaryDirectory
 from typing import Final, NamedTuple
 
 from processes import run_in, run_notebook
 
 NIGHTS_PER_KERNEL: Final = 100
+TIMED_RUNS: Final = 5
 
 _LOAD: Final = """\
 %load_ext zkp_nb
@@ -32,7 +34,7 @@ def write_sales(night):
 _COUNT_REQUESTS: Final = """\
 sent, send = [], httpx.Client.send
 httpx.Client.send = lambda client, request, **options: sent.append(1) or send(client, request, **options)
-costs = {}
+costs = []
 """
 _READ: Final = "sales = pd.read_csv('sales.csv')"
 _FILTER: Final = "large = sales[sales.amount >= 100]"
@@ -106,25 +108,35 @@ def aged_project(setting: Setting, nights: int, work: Path) -> Path:
 
 
 def measure_night(setting: Setting, project: Path) -> dict[str, Cost]:
-    """Runs each operation on a new source, in a copy of a project. An earlier run of it loads the code."""
-    costs = {}
+    """Runs each operation on a new source, in a copy of a project, and returns the median of its later runs.
+
+    The first runs also load the code and whatever a process reads once, so they are added up in a row of their own.
+    """
+    runs: dict[str, list[Cost]] = {}
     for operations, start in (_WITHOUT_TRACKING, ""), (_WITH_TRACKING, "%zkp_track on"):
         cells = [_LOAD.format(growth=setting.growth), _COUNT_REQUESTS, start]
         nights = iter(range(5_000, 6_000))  # Their sources have the same size at any age of the project.
-        for _ in range(2):
+        for _ in range(1 + TIMED_RUNS):
             for name, timed in operations.items():
                 if timed[0] == _READ or not start:
                     cells.append(f"write_sales({next(nights)})")
                 cells.append("sent.clear(); started = time.process_time()")
-                cells += [*timed, f"costs[{name!r}] = time.process_time() - started, len(sent)"]
+                cells += [*timed, f"costs.append(({name!r}, time.process_time() - started, len(sent)))"]
         with TemporaryDirectory(prefix="zkp-bench-") as scratch:
             copy = shutil.copytree(project, Path(scratch, "copy"))
             (copy / "author/script.py").write_text(_SCRIPT)
             (copy / "author/job.py").write_text(_JOB)
             with connected(copy) if setting.has_server else nullcontext():
                 output = run_notebook(copy / "author", *cells, "print(json.dumps(costs))").output
-        costs |= {name: Cost(*cost) for name, cost in json.loads(output.splitlines()[-1]).items()}
-    return costs
+        for name, seconds, requests in json.loads(output.splitlines()[-1]):
+            runs.setdefault(name, []).append(Cost(seconds, requests))
+    costs = {
+        name: Cost(median(run.seconds for run in later), max(run.requests for run in later))
+        for name, (_, *later) in runs.items()
+    }
+    firsts = [first for first, *_ in runs.values()]
+    total = Cost(sum(run.seconds for run in firsts), sum(run.requests for run in firsts))
+    return costs | {"The first run of each, together": total}
 
 
 def project_megabytes(project: Path) -> float:
