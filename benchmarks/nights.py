@@ -117,6 +117,8 @@ def measure_night(setting: Setting, project: Path) -> dict[str, Cost]:
         cells = [_LOAD.format(growth=setting.growth), _COUNT_REQUESTS, start]
         nights = iter(range(5_000, 6_000))  # Their sources have the same size at any age of the project.
         for _ in range(1 + TIMED_RUNS):
+            if start:  # Each graph that an earlier run has shown would be redrawn for the tracked cell.
+                cells.append("zkp.notebook.session.current_tracker().listeners.clear()")
             for name, timed in operations.items():
                 if timed[0] == _READ or not start:
                     cells.append(f"write_sales({next(nights)})")
