@@ -65,7 +65,8 @@ def _margins(base_score: str, link: Link, count: int) -> Array:
 
 
 def _with_categories(source: Input, saved: Mapping[str, Any]) -> Input:
-    levels = saved["values"]
+    # XGBoost 3.5 keeps strings under a key of their own.
+    levels = saved["utf8_bytes"] if "utf8_bytes" in saved else saved["values"]
     if saved.get("offsets"):
         data = bytes(byte & 0xFF for byte in levels)
         levels = [data[start:end].decode(errors="replace") for start, end in pairwise(saved["offsets"])]
