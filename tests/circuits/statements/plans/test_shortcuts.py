@@ -294,7 +294,7 @@ def test_a_real_table_is_proven_for_both_verifiers(project, monkeypatch):
     )
     output = pd.DataFrame({"a": table.pay * 12, "b": standardised(table.pay), "c": filled(table.score)})
     receipt = project.prove(output, [zkp.query(query, t=table)], name="output")
-    assert receipt.file.version == 10
+    assert receipt.file.version == 12
     for verifier in "native", "reference":
         verdict = receipt.verify(verifier=verifier)
         assert (verdict.ok, verdict.exact) == (True, True)

@@ -55,7 +55,7 @@ def test_the_result_is_that_of_duckdb(query):
 def test_a_real_proof_of_many_rows_verifies(project, query):
     table = pa.concat_tables([TABLE] * 821)
     receipt = project.prove(duckdb_result(Case(query, {"t": table}))[0], [zkp.query(query, t=table)])
-    assert receipt.results.statements[-1].version == 4
+    assert receipt.results.statements[-1].version == 5
     assert zkp.verify(receipt.to_bytes(), verifier="reference").exact
 
 
