@@ -221,7 +221,12 @@ def children_of(node: Node) -> Sequence[Node]:
 
 def has_call(roots: Sequence[Node], function: str) -> bool:
     """Whether any of these parts of plans calls the function."""
-    return any(isinstance(node, Call) and node.function == function for node in distinct_nodes(roots))
+    return any(function in _called_functions(root) for root in roots)
+
+
+@cached_on_node
+def _called_functions(root: Node) -> frozenset[str]:
+    return frozenset(node.function for node in distinct_nodes([root]) if isinstance(node, Call))
 
 
 def distinct_nodes(roots: Sequence[Node], known: Container[Node] = ()) -> Iterator[Node]:
