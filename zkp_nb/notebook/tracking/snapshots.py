@@ -306,7 +306,11 @@ def _size_of(value: Any) -> int:
     if isinstance(value, np.ndarray):
         return value.nbytes
     if is_of(value, "pandas", "DataFrame", "Series"):
-        return int(np.sum(value.memory_usage(deep=True)))
+        arrays = [block.values for block in value._mgr.blocks]
+        if any(array.dtype == object or hasattr(array, "memory_usage") for array in arrays):
+            return int(np.sum(value.memory_usage(deep=True)))
+        # `memory_usage` makes a Series of each column, which every cell would wait for.
+        return int(sum(array.nbytes for array in arrays) + value.index.memory_usage(deep=True))
     return 8 * int(getattr(value, "size", 0))
 
 
