@@ -79,6 +79,7 @@ class Gate:
         self._claimed: set[str] = set()
         self._cleared: dict[str, Notes] = {}
         self._namings: dict[tuple[str, ...], Naming] = {}
+        self._inputs: dict[str, list[str]] = {}
         self._is_releasing = False
 
     def copy(self, vault: Vault, at_hand: Callable[[], Sequence[BoundTable]]) -> Gate:
@@ -105,8 +106,7 @@ class Gate:
 
         @cache
         def parents_of(dataset_id: str) -> list[str]:
-            logged = self._vault.note(_INPUTS + dataset_id)
-            return logged.split() if logged else [*self.parents_in_code(dataset_id)]
+            return self._logged_inputs(dataset_id) or [*self.parents_in_code(dataset_id)]
 
         reached = {dataset_id: reachable([dataset_id], parents_of) for dataset_id in tables}
         # A step can lead back to an earlier table, as a second sort does. Neither is then the other's ancestor.
@@ -114,6 +114,12 @@ class Gate:
             table: [tables[other] for other in tables if other in reached[own] and own not in reached[other]]
             for own, table in tables.items()
         }
+
+    def _logged_inputs(self, dataset_id: str) -> list[str]:
+        """Returns the inputs of the first step that made a table, which never change once they are noted."""
+        if dataset_id not in self._inputs and (note := self._vault.note(_INPUTS + dataset_id)):
+            self._inputs[dataset_id] = note.split()
+        return self._inputs.get(dataset_id, [])
 
     def without_private_arguments(self, written: Written, parents: Sequence[BoundTable]) -> Written:
         """The code of a step, in which the script's arguments that are private strings of its tables are withheld."""

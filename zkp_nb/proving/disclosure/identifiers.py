@@ -58,6 +58,7 @@ class Identifiers:
         self._rows = len(rows)
         self._profiles = {column.name: Profile(column.take(rows)) for column in table.columns}
         self._suspicions: dict[str, Suspicion] = {}
+        self._naming: dict[str, bool] = {}
 
     def suspicion(self, name: str) -> Suspicion:
         """Returns how much suggests that a column is a key."""
@@ -67,6 +68,11 @@ class Identifiers:
 
     def names_people(self, name: str) -> bool:
         """Whether there is strong evidence that each value of a column is one person."""
+        if name not in self._naming:
+            self._naming[name] = self._names_people(name)
+        return self._naming[name]
+
+    def _names_people(self, name: str) -> bool:
         profile = self._profiles[name]
         if self.suspicion(name) is Suspicion.CERTAIN:
             return True

@@ -39,6 +39,7 @@ from zkp_nb.receipt import Dataset, Receipt
 from zkp_nb.table.frames import at_hand
 from zkp_nb.util.interruption import interruptible
 from zkp_nb.util.reasons import Reason, as_reason
+from zkp_nb.util.shared_work import Identity, shared_by
 from zkp_nb.verification.verdict import output_ids
 
 if TYPE_CHECKING:
@@ -246,6 +247,12 @@ class Step:
             inputs = [self._tables.bound_table(table) for table in statement.inputs if table not in groups]
             yield statement, self._gate.screen(self._written, inputs, *statement.outputs)
 
+    @shared_by(lambda self, proposal: (Identity(proposal), Identity(self._written)), limit=1)
+    def _people_in(self, proposal: Proposal) -> list[tuple[Statement, Screen, dict[object, str]]]:
+        """Returns what `_screens_of` yields, each with its `named_people`."""
+        screened = self._screens_of(proposal)
+        return [(statement, screen, named_people(statement, screen)) for statement, screen in screened]
+
     def _private_arguments(self, proposal: Proposal) -> list[object]:
         """The script's arguments that a proposal would publish, although they may be somebody's key."""
         if "values" in self._gate.policy.publish or not self._written.arguments:
@@ -271,8 +278,8 @@ class Step:
         if self._workspace.names_people or self._gate.policy.names_people:
             return None
         named: dict[object, str] = {}
-        for statement, screen in self._screens_of(proposal):
-            named |= named_people(statement, screen)
+        for _, _, people in self._people_in(proposal):
+            named |= people
         subject = evidence.subject
         if not (named and drops_people(subject, named)):
             return None
@@ -287,8 +294,8 @@ class Step:
         """Proves the step's own proposal. Raises `ConsentNeeded` if it tells of a few people, and may not."""
         may_name = self._workspace.names_people
         if not (self._recorder.is_dry or (self._gate.policy.names_people if may_name is None else may_name)):
-            for statement, screen in self._screens_of(proposal):
-                for key in named_people(statement, screen).values():
+            for statement, screen, people in self._people_in(proposal):
+                for key in people.values():
                     raise ConsentNeeded(subject.name, f"names a few people by {fence(key)}")
                 if finding := correction_in(statement, subject.table, screen):
                     raise ConsentNeeded(subject.name, finding)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from dataclasses import dataclass, field
+from functools import cache
 from typing import Any, Final
 
 from pydantic import BaseModel
@@ -77,11 +78,17 @@ def constant_uses(
 
 def _related_columns(model: BaseModel) -> tuple[str, ...]:
     """The input columns that the constants of a part of a statement belong to."""
+    names = _attributes_of(type(model))  # A model is slow to say that it lacks one.
     for name in ("across", "column"):
-        if isinstance(column := getattr(model, name, None), str):
+        if name in names and isinstance(column := getattr(model, name), str):
             return (column,)
-    sides = (getattr(model, name, None) for name in ("left", "right", "formula"))
+    sides = (getattr(model, name) for name in ("left", "right", "formula") if name in names)
     return tuple(dict.fromkeys(name for side in sides for name in _column_references(side)))
+
+
+@cache
+def _attributes_of(kind: type[BaseModel]) -> frozenset[str]:
+    return frozenset([*kind.model_fields, *dir(kind)])
 
 
 def _column_references(formula: object) -> Iterator[str]:
