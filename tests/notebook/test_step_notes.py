@@ -2,6 +2,9 @@
 
 from __future__ import annotations
 
+import runpy
+from pathlib import Path
+
 import pytest
 
 from zkp_nb.circuits.statement import parse
@@ -43,6 +46,16 @@ def test_tracking_notes_the_file_the_calls_and_the_cell(read):
 
     number = read.shell.run_cell("df = df.drop_duplicates()", True, cell_id="abc").execution_count
     assert note(read, "df").cell == number
+
+
+def test_a_step_of_a_script_is_not_called_one_of_another_notebook(read, monkeypatch):
+    Path("night.py").write_text(
+        "import pandas as pd, zkp_nb as zkp\nwith zkp.track():\n    df = pd.read_csv('loans.csv')\n"
+    )
+    runpy.run_path("night.py")
+    monkeypatch.setenv("JPY_SESSION_NAME", "report.ipynb")
+    read.run(READ)
+    assert note(read, "df").place == "a script"
 
 
 def test_without_tracking_a_step_spans_its_cells(read):

@@ -32,6 +32,7 @@ from zkp_nb.notebook.moved_code import cell_with
 from zkp_nb.notebook.shell import (
     cell_run,
     cells,
+    current_script,
     deleted_cells,
     latest_number,
     notebook_cells,
@@ -42,7 +43,7 @@ from zkp_nb.notebook.shell import (
 from zkp_nb.proving.project.committed_tables import VariableAt
 from zkp_nb.proving.vault.step_notes import StepNote
 from zkp_nb.util.addresses import redacted
-from zkp_nb.views.words import OTHER_NOTEBOOK
+from zkp_nb.views.words import A_SCRIPT, OTHER_NOTEBOOK
 
 if TYPE_CHECKING:
     from zkp_nb.proving.project import Project
@@ -127,7 +128,8 @@ def placed(note: StepNote, *, is_replaced: bool = False) -> StepNote:
         elsewhere = "a deleted cell"
     elif not is_own(note):
         is_named = note.notebook and note.notebook not in notebook_paths()
-        return _without_cell(note, PurePath(note.notebook).name if is_named else OTHER_NOTEBOOK)
+        unnamed = A_SCRIPT if note.is_script else OTHER_NOTEBOOK
+        return _without_cell(note, PurePath(note.notebook).name if is_named else unnamed)
     elif is_replaced:
         elsewhere = "an earlier run" if number is None else f"an earlier run of cell {number}"
     else:
@@ -138,7 +140,7 @@ def placed(note: StepNote, *, is_replaced: bool = False) -> StepNote:
 
 
 def _without_cell(note: StepNote, elsewhere: str) -> StepNote:
-    notebook = "" if elsewhere == OTHER_NOTEBOOK else note.notebook
+    notebook = "" if elsewhere in (OTHER_NOTEBOOK, A_SCRIPT) else note.notebook
     return replace(note, cell=None, first_cell=None, cell_id="", notebook=notebook, elsewhere=elsewhere)
 
 
@@ -189,6 +191,7 @@ def describe_step(
         notebook=notebook_path(),
         is_source=is_source,
         is_tracked=is_tracked,
+        is_script=current_script() is not None and not notebook_path().endswith(".ipynb"),
     )
     # Only labels depend on a note, so no code, however odd, may stop its step.
     with suppress(RecursionError, ValueError, SyntaxError):

@@ -10,7 +10,7 @@ from zkp_nb.util.graphs import reachable
 from zkp_nb.views.graph_nodes import Graph, Node, frame_name, is_displayed
 from zkp_nb.views.graph_words import GraphWords
 from zkp_nb.views.table_versions import closed_versions, with_versions
-from zkp_nb.views.words import OTHER_NOTEBOOK
+from zkp_nb.views.words import A_SCRIPT, OTHER_NOTEBOOK
 
 MAX_ROWS: Final = 24
 """So many rows fit a small laptop's screen. A source takes two."""
@@ -57,7 +57,7 @@ def saved_part(graph: Graph) -> Graph:
 def _is_of_notebook(node: Node, graph: Graph) -> bool:
     """A kernel that nbconvert has started does not know its notebook. Then only the present run is surely its own."""
     note = node._note
-    if note and (note.notebook != graph._notebook or note.elsewhere == OTHER_NOTEBOOK):
+    if note and (note.notebook != graph._notebook or note.elsewhere in (OTHER_NOTEBOOK, A_SCRIPT)):
         return False
     if node.kind == "publish":
         return False
@@ -68,7 +68,8 @@ def _without_code(node: Node) -> Node:
     note = node._note
     if note is None or not note.elsewhere:
         return replace(node, _note=None)
-    return replace(node, _note=type(note)(elsewhere=OTHER_NOTEBOOK))
+    elsewhere = A_SCRIPT if note.is_script else OTHER_NOTEBOOK
+    return replace(node, _note=type(note)(elsewhere=elsewhere, is_script=note.is_script))
 
 
 def _with_ancestors(graph: Graph, own: Iterable[str]) -> tuple[Node, ...]:

@@ -21,6 +21,7 @@ SIGNERS_SETUP: Final = "signer"
 """In a project, it replaces the origin of a setup that a signer of its tables has made."""
 
 OTHER_NOTEBOOK: Final = "another notebook"
+A_SCRIPT: Final = "a script"
 
 SHAPES: Final = {
     "proven": "✓",

@@ -45,6 +45,7 @@ class StepNote:
         is_as_read: the code did nothing to a source but read it.
         is_typed: the cells of a source stand in its code.
         is_tracked: tracking has found it. Otherwise the user has committed or proven it.
+        is_script: `zkp run` or `zkp.track()` has followed the code outside any notebook.
         doubt, remedy: why the origin of a frame without parents is unknown, and what its author can do about that.
         elsewhere: replaces the cell if this notebook has it no longer, or never had it. It is not stored.
     """
@@ -66,6 +67,7 @@ class StepNote:
     doubt: str = ""
     remedy: str = ""
     elsewhere: str = ""
+    is_script: bool = False
 
     @property
     def is_doubtful(self) -> bool:
