@@ -102,7 +102,7 @@ def _summary(
     first = next((flaw for flaw in flaws if flawed is None or flaw.table in flawed), None)
     links = [_link(project, trail, first)] if first else []
     labels = (label for step in grade.steps for label in step.receipts)
-    signers = signers_by_source(project)
+    signers = signers_by_source(project, (source.id for source in sources))
     received = (it for it in grade.tables if it.steps and it.steps[-1].receipts[0] in trail.colleagues)
     return TrailSummary(
         frames={

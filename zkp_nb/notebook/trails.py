@@ -122,7 +122,8 @@ def collect_trail(
             f"The trail of {listed(map(fence, named))} does not verify.", why=invalid[0].detail
         )
 
-    own_signed = {table: dataset.statements for table, dataset in signed.items() if not dataset.received}
+    on_trail = filter(None, map(signed.get, {*ids, *checked.trace.records}))
+    own_signed = {dataset.record.id: dataset.statements for dataset in on_trail if not dataset.received}
     vouched = {*own_signed}.union(*(trail.chain.signed_tables for trail in earlier))
     sources = sources_of(checked.trace, ids, vouched)
     statements = [statement for source in sources for statement in own_signed.get(source, ())]

@@ -187,7 +187,7 @@ def _as_known_here(
 ) -> list[Node]:
     """The nodes with what only this machine knows: the makers of their setup, their signers, and what the vault has."""
     outdated = notebook.outdated_among({node.id: node.parents for node in nodes})
-    signers_of_sources = signers_by_source(project)
+    signers_of_sources = signers_by_source(project, (node.id for node in nodes))
 
     @cache
     def origin_of(setup: str | None) -> str:

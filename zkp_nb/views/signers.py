@@ -26,13 +26,12 @@ class Signer(NamedTuple):
     has_made_setup: bool
 
 
-def signers_by_source(project: Project) -> dict[str, tuple[Signer, ...]]:
-    """Returns the signers of the project's own sources, and of those behind the frames that it has received."""
-    datasets = project._setups.signed.by_id().values()
-    own_keys = {it.key for dataset in datasets if not dataset.received for it in dataset.statements}
+def signers_by_source(project: Project, tables: Iterable[str]) -> dict[str, tuple[Signer, ...]]:
+    """Returns the signers of those tables that are the project's own sources, or behind a received frame."""
+    signed = project._setups.signed
     signers: dict[str, dict[Signer, None]] = {}
-    for statement in (statement for dataset in datasets for statement in dataset.statements):
-        is_known = statement.key in own_keys
+    for statement in signed.statements_on(tables):
+        is_known = signed.has_adopted(statement.key)
         signer = Signer(statement.domain or statement.key_name, is_known, bool(statement.contribution))
         signers.setdefault(statement.dataset, {})[signer] = None
     return {source: tuple(of_source) for source, of_source in signers.items()}

@@ -691,7 +691,8 @@ class CommittedTables:
                 datasets += [Known(each.record, seed) for each in logged if isinstance(each, DatasetEntry)]
                 if dataset_id in signed and not logged:
                     datasets.append(Known(signed[dataset_id].record, seed, is_logged=False))
-        srs_ids = self.setups.usable() if in_any_setup else {self._srs_id()}
+        their_setups = (known.record.srs_id for known in datasets)
+        srs_ids = self.setups.usable(their_setups) if in_any_setup else {self._srs_id()}
         # An earlier release may have committed it with another depth.
         return [
             known

@@ -6,6 +6,7 @@ signatures/trails/DIGEST.html   the trail that came with it, under the digest of
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from contextlib import suppress
 from dataclasses import dataclass
 from functools import cached_property, lru_cache
@@ -104,13 +105,13 @@ def is_received(vault: Vault, dataset_id: str) -> bool:
     return vault.note(_NOTE + dataset_id) is not None
 
 
-def read_received(project: Path) -> list[ReceivedFrame]:
-    """Returns the frames that a project has received, the oldest first. A damaged record is skipped."""
+def read_received(files: Iterable[Path]) -> list[tuple[int, ReceivedFrame]]:
+    """Returns the frames in some files, each after its file's time, the oldest first. A damaged one is skipped."""
     frames = []
-    for path in project.glob("signatures/[!.]*.received"):
+    for path in files:
         with suppress(OSError, ValidationError, ZkpError):
             frames.append((path.stat().st_mtime_ns, ReceivedFrame.model_validate_json(path.read_bytes())))
-    return [frame for _, frame in sorted(frames, key=lambda pair: pair[0])]
+    return sorted(frames, key=lambda pair: pair[0])
 
 
 def _name_on(key: str) -> str:

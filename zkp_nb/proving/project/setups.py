@@ -131,7 +131,7 @@ class Setups:
             wanted: the setups of its tables.
             rows: of its largest table.
         """
-        signed = self.signed_setups().intersection(wanted)
+        signed = self.signed_setups(wanted)
         if len(signed) > 1:
             self.keep_usual(
                 "A step joins tables that were signed under different setups. "
@@ -182,16 +182,15 @@ class Setups:
 
     # -- the setups of signed datasets --------------------------------------------------------
 
-    def signed_setups(self) -> set[str]:
-        """The setups of signed datasets that steps may use."""
-        datasets = self.signed.by_id().values()
+    def signed_setups(self, among: Iterable[str]) -> set[str]:
+        """Those of some setups that have signed datasets, and that steps may use."""
         # Single steps cannot read padding.
-        setups = {dataset.record.srs_id for dataset in datasets if not dataset.record.is_padded}
+        setups = filter(self.signed.has_unpadded, set(among))
         return set(filter(self._is_allowed, setups))
 
-    def usable(self) -> set[str]:
+    def usable(self, among: Iterable[str]) -> set[str]:
         """The usual setup and the `signed_setups`."""
-        return {self._usual_id(), *self.signed_setups()}
+        return {self._usual_id(), *self.signed_setups(among)}
 
     def _is_allowed(self, srs_id: str) -> bool:
         """Readers may require the usual setup, unless it is a development setup, which convinces nobody."""
@@ -227,8 +226,8 @@ class Setups:
 
     def setup_for(self, digest: bytes, among: Collection[str] = ()) -> str:
         """The setup under which steps use these values as signed, preferably one of `among`; "" if there is none."""
-        allowed = self.signed_setups()
         setups = [dataset.record.srs_id for dataset in self.signed.with_values(digest)]
+        allowed = self.signed_setups(setups)
         setups = [srs_id for srs_id in reversed(setups) if srs_id in allowed]
         return next((srs_id for srs_id in setups if srs_id in among), setups[0] if setups else "")
 
@@ -258,13 +257,14 @@ class Setups:
     def drafts_signed_since(self, dataset_ids: Iterable[str]) -> list[str]:
         """Returns those of some datasets that lack their signature only because they were committed before it."""
         signed = self.signed.by_id()
-        digests = {dataset.digest for dataset in signed.values() if not dataset.received}
-        if not digests:
+        if not signed:
             return []
         drafts = []
         for dataset_id in dataset_ids:
             digest = self._vault._digest_of(dataset_id)
-            if digest is None or digest not in digests or dataset_id in signed:
+            if digest is None or dataset_id in signed:
+                continue
+            if all(dataset.received for dataset in self.signed.with_values(digest)):
                 continue
             if self.setup_for(digest) and not self._vault.note(_LOST_NOTE + dataset_id):
                 drafts.append(dataset_id)

@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Hashable, Iterable
-from dataclasses import dataclass, field
+from collections import defaultdict
+from collections.abc import Iterable, Iterator, Mapping
+from contextlib import suppress
 from pathlib import Path
 from typing import TYPE_CHECKING, Final, NamedTuple
 
@@ -13,7 +14,8 @@ from zkp_nb.formats.signed_datasets import MAX_SIGNERS, SignerStatement
 from zkp_nb.ledger.keys import own_signer
 from zkp_nb.proving.project.kept_datasets import noted_record
 from zkp_nb.proving.project.received import EarlierTrail, ReceivedFrame, read_received
-from zkp_nb.proving.project.signatures import read_signatures, signatures_revision
+from zkp_nb.proving.project.signature_index import IndexedFile, indexed_files, terms_of
+from zkp_nb.proving.project.signatures import Revision, order_of, signatures_in, signatures_revision
 from zkp_nb.proving.vault import Vault
 
 if TYPE_CHECKING:
@@ -41,67 +43,169 @@ class SignedDataset(NamedTuple):
         return [*dict.fromkeys(statement.domain or statement.key_name for statement in self.statements)]
 
 
-@dataclass
-class _Adopted:
-    """The project's signatures at one `signatures_revision`, by dataset id. `of_other_keys` has digests of values."""
+class _Reading(NamedTuple):
+    """What the files on one dataset say.
 
-    revision: Hashable = ()
-    datasets: dict[str, SignedDataset] = field(default_factory=dict)
-    of_other_keys: set[bytes] = field(default_factory=set)
+    Attributes:
+        order: sorts received frames before signed datasets, and each kind from the oldest.
+        has_other_author: it is signed for another key than the user's.
+    """
+
+    dataset: SignedDataset | None = None
+    order: tuple[int, int, tuple[str, ...]] = (0, 0, ())
+    has_other_author: bool = False
+
+
+class _Adopted(Mapping[str, SignedDataset]):
+    """The signed datasets at one `signatures_revision`, by id. Each is read from its files when it is asked for."""
+
+    def __init__(self, folder: Path, vault: Vault, revision: Revision) -> None:
+        self.revision = revision
+        self._folder = folder / "signatures"
+        self._vault = vault
+        files = indexed_files(folder, vault, revision)
+        signer = own_signer() if any(file.author for file in files) else None
+        self._author = str(signer.key) if signer else ""
+        self._readings: dict[str, tuple[dict[Path, int], _Reading]] = {}
+        self._files = defaultdict[str, list[IndexedFile]](list)
+        self._ids_by_term = defaultdict[str, list[str]](list)
+        self._own_ids: list[str] = []
+        for file in files:
+            self._files[file.dataset].append(file)
+            if file.author in ("", self._author):
+                self._own_ids.append(file.dataset)
+                for term in file.terms:
+                    self._ids_by_term[term].append(file.dataset)
+        self._terms_by_source = defaultdict[str, list[str]](list)
+        for term in self._ids_by_term:
+            if term.startswith("source "):
+                self._terms_by_source[term.removeprefix("source ").partition("|")[0]].append(term)
+
+    def __getitem__(self, dataset_id: str) -> SignedDataset:
+        if (dataset := self._reading(dataset_id).dataset) is None:
+            raise KeyError(dataset_id)
+        return dataset
+
+    def __bool__(self) -> bool:
+        return any(dataset_id in self for dataset_id in reversed(self._own_ids))
+
+    def __iter__(self) -> Iterator[str]:
+        return (dataset.record.id for dataset in self._in_order(self._own_ids))
+
+    def __len__(self) -> int:
+        return len(self._in_order(self._own_ids))
+
+    def first_with(self, term: str) -> SignedDataset | None:
+        """Returns the oldest dataset whose files still have one of the `terms_of`."""
+        for dataset in filter(None, map(self.get, self._ids_by_term.get(term, ()))):
+            if term in terms_of(dataset.record, dataset.statements, is_received=bool(dataset.received)):
+                return dataset
+        return None
+
+    def naming_signers_of(self, source: str) -> list[SignedDataset]:
+        """Returns a dataset with a statement on a source for each of its signers. Many deliveries may repeat one."""
+        datasets = map(self.first_with, self._terms_by_source.get(source, ()))
+        return self._in_order(dataset.record.id for dataset in datasets if dataset)
+
+    def with_values(self, digest: bytes | None) -> list[SignedDataset]:
+        """See `SignedDatasets`."""
+        return [dataset for dataset in self._in_order(self._ids_of(digest)) if dataset.digest == digest]
+
+    def is_for_other_key(self, digest: bytes | None) -> bool:
+        """See `SignedDatasets`."""
+        return any(self._reading(dataset_id).has_other_author for dataset_id in self._ids_of(digest))
+
+    def _ids_of(self, digest: bytes | None) -> list[str]:
+        return self._vault.datasets_of(digest) if digest and self._files else []
+
+    def _in_order(self, dataset_ids: Iterable[str]) -> list[SignedDataset]:
+        readings = sorted(map(self._reading, dict.fromkeys(dataset_ids)), key=lambda reading: reading.order)
+        return [reading.dataset for reading in readings if reading.dataset]
+
+    def _reading(self, dataset_id: str) -> _Reading:
+        """The times are looked up afresh, since a revision may be late to show a file that was changed in place."""
+        times = {}
+        for file in self._files.get(dataset_id, ()):
+            path = self._folder / file.name
+            with suppress(OSError):
+                times[path] = path.stat().st_mtime_ns
+        if not times:
+            return _Reading()
+        if dataset_id not in self._readings or self._readings[dataset_id][0] != times:
+            self._readings[dataset_id] = times, self._read(dataset_id, [*times])
+        return self._readings[dataset_id][1]
+
+    def _read(self, dataset_id: str, files: list[Path]) -> _Reading:
+        record = noted_record(self._vault, dataset_id)
+        digest = self._vault._digest_of(dataset_id)
+        if record is None or digest is None:
+            return _Reading()
+        received = read_received(file for file in files if file.match("*.received"))
+        received = [(modified, frame) for modified, frame in received if frame.dataset == dataset_id]
+        signatures = signatures_in(file for file in files if file.match("*.json"))
+        statements = [kept.statement for kept in signatures if kept.statement.dataset == dataset_id]
+        own = tuple(statement for statement in statements if statement.author == self._author)
+        has_other_author = len(own) < len(statements)
+        if own:
+            dataset = SignedDataset(record, digest, own[-MAX_SIGNERS:])
+        elif received:
+            _, frame = received[-1]
+            dataset = SignedDataset(record, digest, frame.statements, frame)
+        else:
+            return _Reading(has_other_author=has_other_author)
+        order = (0, received[0][0], ()) if received else (1, 0, order_of(own[0]))
+        return _Reading(dataset, order, has_other_author)
 
 
 class SignedDatasets:
-    """Reads a project's adopted signatures and received frames, and again whenever their files change."""
+    """Looks up a project's adopted signatures and received frames, and follows each change of their files."""
 
     def __init__(self, folder: Path, vault: Vault) -> None:
         self._folder = folder
         self._vault = vault
-        self._adopted = _Adopted()
+        self._adopted = _Adopted(folder, vault, frozenset())
 
-    def by_id(self) -> dict[str, SignedDataset]:
-        """The signed datasets by their ids, the oldest signature first."""
-        return self._current().datasets
+    def by_id(self) -> Mapping[str, SignedDataset]:
+        """The signed datasets by their ids, the oldest signature first. Only iterating or counting reads them all."""
+        return self._current()
 
     def _current(self) -> _Adopted:
         revision = signatures_revision(self._folder)
-        if revision != self._adopted.revision:
-            self._adopted = self._read_adopted(revision)
-        return self._adopted
-
-    def _read_adopted(self, revision: Hashable) -> _Adopted:
-        adopted = _Adopted(revision)
-        for frame in read_received(self._folder):
-            record = noted_record(self._vault, frame.dataset)
-            digest = self._vault._digest_of(frame.dataset)
-            if record and digest:
-                adopted.datasets[record.id] = SignedDataset(record, digest, frame.statements, frame)
-        signatures = read_signatures(self._folder)
-        author = own_signer() if signatures else None
-        for statement in (signature.statement for signature in signatures):
-            record = noted_record(self._vault, statement.dataset)
-            digest = self._vault._digest_of(statement.dataset)
-            if record is None or digest is None:
-                continue
-            if author is None or statement.author != str(author.key):
-                adopted.of_other_keys.add(digest)
-                continue
-            known = adopted.datasets.get(record.id)
-            earlier = known.statements if known and not known.received else ()
-            adopted.datasets[record.id] = SignedDataset(record, digest, (*earlier, statement)[-MAX_SIGNERS:])
+        adopted = self._adopted
+        if revision is not adopted.revision and revision != adopted.revision:
+            adopted = self._adopted = _Adopted(self._folder, self._vault, revision)
         return adopted
 
     def with_values(self, digest: bytes | None) -> list[SignedDataset]:
         """The signed datasets whose values have this digest."""
-        return [dataset for dataset in self.by_id().values() if dataset.digest == digest]
+        return self._current().with_values(digest)
 
     def is_for_other_key(self, digest: bytes | None) -> bool:
         """Whether these values were signed for an author with another key than the user's."""
-        return digest in self._current().of_other_keys
+        return self._current().is_for_other_key(digest)
 
     def is_signers(self, srs_id: str) -> bool:
         """Whether one of the project's signers made a setup."""
-        datasets = (dataset for dataset in self.by_id().values() if dataset.record.srs_id == srs_id)
-        return any(statement.contribution for dataset in datasets for statement in dataset.statements)
+        return self._current().first_with(f"signer's setup {srs_id}") is not None
+
+    def has_unpadded(self, srs_id: str) -> bool:
+        """Whether a signed dataset without padding is under a setup."""
+        return self._current().first_with(f"unpadded {srs_id}") is not None
+
+    def has_adopted(self, key: str) -> bool:
+        """Whether the user has adopted a reply of a signer's key."""
+        return self._current().first_with(f"key {key}") is not None
+
+    def statements_on(self, sources: Iterable[str]) -> list[SignerStatement]:
+        """Returns a statement of each signer of some sources, which are the project's or behind a received frame."""
+        adopted = self._current()
+        return [
+            statement
+            for source in sources
+            for dataset in adopted.naming_signers_of(source)
+            for statement in dataset.statements
+            if statement.dataset == source
+        ]
 
     def signers_of(self, dataset_id: str) -> list[str]:
         """The domain or the name of each signer of a dataset."""
@@ -136,5 +240,5 @@ class SignedDatasets:
         """Whether an entry counts for this project. A signer can forge entries under their setup, and log them."""
         if not isinstance(entry, ProofEntry | AssertedEntry):
             return True
-        is_signed = any(dataset.record.srs_id == srs_id for dataset in self.by_id().values())
+        is_signed = self._current().first_with(f"setup {srs_id}") is not None
         return not is_signed or self.is_own(entry)

@@ -119,8 +119,8 @@ class Workspace:
         setups = self.tables.setups
         if not setups.signed.by_id():
             return False
-        signed = setups.signed_setups() & self._setups_of(
-            [parent for parent in parents if parent in self.tables]
+        signed = setups.signed_setups(
+            self._setups_of([parent for parent in parents if parent in self.tables])
         )
         return bool(signed) and dataset.srs_id not in signed
 

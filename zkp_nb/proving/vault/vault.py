@@ -251,6 +251,11 @@ class Vault:
             connection.execute("INSERT OR REPLACE INTO notes VALUES (?, ?, ?)", (key, dataset_id, note))
             connection.executemany("INSERT INTO search_terms VALUES (?, ?)", [(term, key) for term in terms])
 
+    def put_notes(self, notes: Iterable[tuple[str, str, str]]) -> None:
+        """Keeps many notes in one transaction, each given by the first three arguments of `put_note`."""
+        with self._database.writing() as connection:
+            connection.executemany("INSERT OR REPLACE INTO notes VALUES (?, ?, ?)", notes)
+
     def note(self, key: str) -> str | None:
         """The note with that key; None where there is none."""
         with self._database.reading() as connection:
