@@ -1,5 +1,6 @@
 """`zkp.track()` in plain Python. The tests of this module are themselves the user's code."""
 
+import ast
 import asyncio
 import sys
 import threading
@@ -15,6 +16,7 @@ from tests.server.conftest import serving, token
 from tests.server.conftest import settings as settings
 from zkp_nb.notebook import session
 from zkp_nb.notebook.scripts import tracer
+from zkp_nb.notebook.scripts.row_loops import is_row_loop
 from zkp_nb.server import create_app
 
 LEAST = 18
@@ -178,6 +180,33 @@ def test_a_long_loop_is_left_alone_and_the_code_after_it_is_followed(loans, monk
     assert total == 100_000
     assert len(events) < 1_000
     assert adults.zkp.prove().exact
+
+
+def test_a_loop_over_rows_is_one_exact_step(loans):
+    with zkp.track():
+        kept = loans
+        for label in loans.index:
+            if loans.loc[label, "age"] % 9 == 0:
+                kept = kept.drop(label)
+    assert len(kept) < len(loans) - 1
+    receipt = kept.zkp.prove()
+    assert receipt.exact
+    assert "FROM loans" in receipt.sentence
+
+
+@pytest.mark.parametrize(
+    ("code", "is_one_statement"),
+    [
+        ("for _, row in df.iterrows(): total += max(row.pay, 0)", True),
+        ("for at in range(len(df)): df.loc[at, 'pay'] += 1", True),
+        ("for at in range(len(frames)): frames[at] = frames[at].dropna()", False),
+        ("for row in files.itertuples(): part = pd.read_csv(row.path)", False),
+        ("for row in files.itertuples(): export(row)", False),
+        ("for label in df.index: df.drop(label).zkp.prove()", False),
+    ],
+)
+def test_a_loop_over_rows_is_traced_if_an_iteration_may_use_a_file_or_a_proof(code, is_one_statement):
+    assert is_row_loop(ast.parse(code).body[0]) == is_one_statement
 
 
 @pytest.mark.slow("workflows")

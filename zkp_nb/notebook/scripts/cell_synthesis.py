@@ -13,6 +13,7 @@ from collections.abc import Mapping
 from typing import Any, Final
 
 from zkp_nb.notebook.code.literals import RUN_TIME
+from zkp_nb.notebook.scripts.row_loops import is_row_loop
 
 _CONSTANT: Final = (bool, int, float, str, type(None))
 _HEADS: Final = (ast.If, ast.While, ast.Try, ast.Match, ast.AsyncFor, ast.AsyncWith)
@@ -35,6 +36,13 @@ def is_compound(statement: ast.stmt) -> bool:
     return isinstance(getattr(statement, "body", None), list)
 
 
+def runs_as_one(statement: ast.stmt) -> bool:
+    """Returns whether a compound statement becomes one cell: it is all on one line, or it loops over rows."""
+    if not is_compound(statement):
+        return False
+    return statement.body[0].lineno == statement.lineno or is_row_loop(statement)  # type: ignore[attr-defined]
+
+
 def cell(statement: ast.stmt, names: Mapping[str, str], results: Results, values: Mapping[str, Any]) -> str:
     """A statement that ran, as code for a cell; empty where it says nothing about variables.
 
@@ -48,8 +56,8 @@ def cell(statement: ast.stmt, names: Mapping[str, str], results: Results, values
             return ""
         case ast.FunctionDef() | ast.AsyncFunctionDef() | ast.ClassDef():
             return ast.unparse(statement)
-        case _ if is_compound(statement) and statement.body[0].lineno == statement.lineno:  # type: ignore[attr-defined]
-            pass  # all on one line
+        case _ if runs_as_one(statement):
+            pass
         case ast.For(target=target, iter=over):
             # Only this iteration: the body follows in cells of its own.
             given = [each.id for each in ast.walk(target) if isinstance(each, ast.Name)]

@@ -16,6 +16,7 @@ from typing import Any, Final
 from zkp_nb.frontends.python.own_modules import is_own_file
 from zkp_nb.notebook.code.marimo import functions_of
 from zkp_nb.notebook.scripts.cell_synthesis import Place, is_compound, place
+from zkp_nb.notebook.scripts.row_loops import is_row_loop
 
 type Function = ast.FunctionDef | ast.AsyncFunctionDef
 
@@ -28,7 +29,7 @@ class Source:
     """The syntax tree of a file, indexed by position.
 
     Attributes:
-        repeated: calls in comprehensions, which may run several times in one statement.
+        repeated: calls in comprehensions and in loops over rows, which may run several times in one statement.
         shared: the statements that semicolons join, by the line that they share.
     """
 
@@ -42,7 +43,9 @@ class Source:
         self.repeated = {
             call for each in comprehensions for call in ast.walk(each) if isinstance(call, ast.Call)
         }
-        self.shared = dict(_joined(nodes))
+        in_row_loops = {node for loop in filter(is_row_loop, nodes) for node in ast.walk(loop)}
+        self.repeated |= {node for node in in_row_loops if isinstance(node, ast.Call)}
+        self.shared = dict(_joined(node for node in nodes if node not in in_row_loops))
         # marimo runs the body of a cell without its indentation.
         indents = {each: cell.body[0].col_offset for cell in functions_of(tree) for each in ast.walk(cell)}
         self._calls: dict[Place, ast.Call] = {}
@@ -116,7 +119,7 @@ def _by_line(scope: ast.AST) -> dict[int, ast.stmt]:
     for each in within(scope):  # nested nodes come after their statement
         # `if late: return` is one statement.
         if isinstance(each, ast.stmt) and not (
-            each.lineno in found and _begins(found[each.lineno], each.lineno)
+            each.lineno in found and _keeps_line(found[each.lineno], each.lineno)
         ):
             lines = range(_first_line(each), (each.end_lineno or each.lineno) + 1)
             found |= dict.fromkeys(lines, each)
@@ -135,8 +138,9 @@ def _joined(nodes: Iterable[ast.AST]) -> Iterator[tuple[int, list[ast.stmt]]]:
                     yield line, [each for each in block if each.lineno <= line <= each.end_lineno]
 
 
-def _begins(statement: ast.stmt, line: int) -> bool:
-    return statement.lineno == line and is_compound(statement)
+def _keeps_line(statement: ast.stmt, line: int) -> bool:
+    """Returns whether a statement inside this one, on that line, counts as a part of it."""
+    return is_row_loop(statement) or (statement.lineno == line and is_compound(statement))
 
 
 def _first_line(statement: ast.stmt) -> int:

@@ -23,7 +23,14 @@ from zkp_nb.frontends.python.slicing import written_by
 from zkp_nb.notebook import session
 from zkp_nb.notebook.code.literals import ARGUMENT, RUN_TIME
 from zkp_nb.notebook.scripts import monitoring
-from zkp_nb.notebook.scripts.cell_synthesis import cell, expression, is_constant, item_of_loop, place
+from zkp_nb.notebook.scripts.cell_synthesis import (
+    cell,
+    expression,
+    is_constant,
+    item_of_loop,
+    place,
+    runs_as_one,
+)
 from zkp_nb.notebook.scripts.files import FUNCTIONS, FileCall, file_call, read_again
 from zkp_nb.notebook.scripts.native_files import NativeFiles
 from zkp_nb.notebook.scripts.notebook import Notebook, names_for
@@ -380,7 +387,7 @@ class Follower:
     def _code_of(self, run: Run, statement: ast.stmt, following: ast.stmt | None) -> str:
         """The cell for a statement that has run. For the head of a loop, it is that of one iteration."""
         names, values = run.names, run.values
-        if isinstance(statement, ast.For) and statement.body[0].lineno != statement.lineno:
+        if isinstance(statement, ast.For) and not runs_as_one(statement):
             if not _is_inside(following, statement.body):
                 run.loops.pop(statement, None)
                 return ""
