@@ -17,7 +17,8 @@ _SHORT = {
     "zkp-nginx-exporter": "nginx-exporter", "zkp-backup": "backup",
 }  # fmt: skip
 _POSTGRES = "postgres"
-_ROLES = {"leader": "primary", "sync_standby": "standby", "quorum_standby": "standby"}
+# Patroni calls a new primary "promoted" for some seconds after it has begun to accept writes.
+_ROLES = {"leader": "primary", "promoted": "primary", "sync_standby": "standby", "quorum_standby": "standby"}
 
 
 @dataclass(frozen=True)
