@@ -183,7 +183,10 @@ def main() -> None:
         folder = (given.project or Path(scratch, "project")).absolute()
         os.environ["ZKP_NB_PROJECT"] = str(folder)
         if not is_project(folder):
-            make_project(given.frames)
+            # In another process, since IPython replaces the module `__main__`, which later ones need.
+            maker = get_context("spawn").Process(target=make_project, args=(given.frames,))
+            maker.start()
+            maker.join()
         measure(folder)
 
 
