@@ -51,7 +51,8 @@ def describe(
         columns: those of the tables and of the result, if they are known. No intermediate column gets such a name.
     """
     readable = with_readable_names(plan, columns)
-    if tree_size(plan) <= MAX_SIZE:  # It may copy each occurrence.
+    has_join = any(isinstance(operator, Join) for operator in operators_of(plan))
+    if has_join and tree_size(plan) <= MAX_SIZE:  # It may copy each occurrence.
         readable = _project_joined_scans(readable, None)
     return _Printer(readable, names, has_rowid=has_rowid).text()
 
