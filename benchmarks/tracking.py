@@ -13,6 +13,7 @@ and count the steps that still have their frame. Runs and CHECKOUT are as in ste
 from __future__ import annotations
 
 import argparse
+import gc
 import json
 import resource
 import time
@@ -188,6 +189,7 @@ def measure_loop(*, is_tracked: bool) -> dict[str, object]:
     with zkp.track() if is_tracked else nullcontext():
         frame = pd.DataFrame({"age": range(100)})
         frame.zkp.commit(quiet=True)
+        gc.collect()  # Or the loop would pay for a collection of what the imports have left.
         started, busy = time.perf_counter(), time.process_time()
         total = 0
         for _ in range(1_000_000):

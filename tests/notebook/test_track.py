@@ -182,6 +182,20 @@ def test_a_long_loop_is_left_alone_and_the_code_after_it_is_followed(loans, monk
     assert adults.zkp.prove().exact
 
 
+def heading(year):
+    return f"income_{year}"
+
+
+@pytest.mark.slow("workflows")
+def test_a_helper_that_is_no_longer_traced_still_gives_exact_steps(loans):
+    with zkp.track():
+        wide = loans
+        for year in range(12):
+            wide = wide.assign(**{heading(year): wide.income + year})
+        chosen = wide[[heading(year) for year in range(12)]]
+    assert session.trail_of(chosen.zkp.prove()).is_exact
+
+
 def test_a_loop_over_rows_is_one_exact_step(loans):
     with zkp.track():
         kept = loans

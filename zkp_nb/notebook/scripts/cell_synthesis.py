@@ -10,6 +10,7 @@ from __future__ import annotations
 import ast
 import re
 from collections.abc import Mapping
+from functools import lru_cache
 from typing import Any, Final
 
 from zkp_nb.notebook.code.literals import RUN_TIME
@@ -62,14 +63,30 @@ def cell(statement: ast.stmt, names: Mapping[str, str], results: Results, values
             # Only this iteration: the body follows in cells of its own.
             given = [each.id for each in ast.walk(target) if isinstance(each, ast.Name)]
             if all(is_constant(values.get(name)) for name in given):
-                source = RUN_TIME + ast.unparse(expression(over, names, results))
+                source = RUN_TIME + _code_of(over, names, results)
                 return "\n".join(f"{names.get(name, name)} = {values.get(name)!r}{source}" for name in given)
             statement = ast.For(target, over, [ast.Pass()], [], lineno=0)
         case ast.With(items=items):
             statement = ast.With(items, [ast.Pass()], lineno=0)
         case _ if isinstance(statement, _HEADS):
             return ""
-    written = _WrittenOut(names, results).visit(_copied(statement))
+    return _code_of(statement, names, results)
+
+
+def _code_of(node: ast.AST, names: Mapping[str, str], results: Results) -> str:
+    if any(results.values()):
+        return _written_out(node, names, results)
+    return _renamed(node, tuple(names.items()))
+
+
+@lru_cache(maxsize=1024)
+def _renamed(node: ast.AST, names: tuple[tuple[str, str], ...]) -> str:
+    """Cached, since each iteration of a loop asks for the same code."""
+    return _written_out(node, dict(names), {})
+
+
+def _written_out(node: ast.AST, names: Mapping[str, str], results: Results) -> str:
+    written = _WrittenOut(names, results).visit(_copied(node))
     match written:
         case ast.Expr(value=ast.Constant() | ast.Name()):
             return ""

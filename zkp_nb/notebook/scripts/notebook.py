@@ -52,7 +52,9 @@ class Notebook:
         """Passes code that has run, and the files that it has read, to tracking."""
         self._shell.user_ns = self.variables()  # one atomic assignment: another thread may be reading
         self._shell.cells.append(code)
-        self._shell.tracker.after_statement(files)
+        if self._shell.tracker.after_statement(files):
+            for run in self._stack:
+                run.touches_frames = True
 
     def variables(self) -> dict[str, Any]:
         """All visible variables, by their names in the notebook."""

@@ -46,6 +46,7 @@ class Run:
         is_entry: code that is not tracked has started it.
         previous: the statement before the running one.
         targets: the files that the running statement may write in native code.
+        touches_frames: one of its statements may have used a frame, or written a table.
     """
 
     frame: FrameType
@@ -63,6 +64,7 @@ class Run:
     previous: ast.stmt | None = None
     loops: dict[ast.stmt, Loop] = field(default_factory=dict)
     targets: list[Target] = field(default_factory=list)
+    touches_frames: bool = False
 
     @property
     def values(self) -> dict[str, Any]:

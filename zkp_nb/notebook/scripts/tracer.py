@@ -46,6 +46,9 @@ from zkp_nb.table.exports import is_of
 MAX_TURNS: Final = 64
 """The maximum number of times that a statement is traced, over all iterations and calls."""
 
+_PLAIN_CALL_TURNS: Final = 8
+"""A call that touches no frame, and returns a constant, counts as so many turns."""
+
 _PAUSING: Final = inspect.CO_GENERATOR | inspect.CO_COROUTINE | inspect.CO_ASYNC_GENERATOR
 _COMPREHENSIONS: Final = ("<listcomp>", "<genexpr>")
 
@@ -370,6 +373,7 @@ class Follower:
             return
         statement, run.statement = run.statement, None
         targets, run.targets = run.targets, []
+        run.touches_frames |= bool(targets)
         if run.failed:
             self._notebook.add_cell("")
         else:
@@ -418,9 +422,16 @@ class Follower:
                 said = "" if result is None else ast.unparse(result)
                 result = self._notebook.hold(above, [run.frame.f_code.co_name], said, value)
             above.gave(run.site, result)
+        if not (run.is_entry or run.touches_frames) and is_constant(value):
+            self._count_plain_call(run)
         del self._stack[at:]
         if self._stack and self._stack[-1].frame.f_code in self._switched_off:
             self._watch(self._stack[-1])
+
+    def _count_plain_call(self, run: Run) -> None:
+        function = run.source.function(run.frame.f_code)
+        if function and self._times[function] < MAX_TURNS:
+            self._times[function] = min(self._times[function] + _PLAIN_CALL_TURNS - 1, MAX_TURNS)
 
     def _name_frame(self, frame: object, keyword: str) -> None:
         """See `ScriptShell.name_frame`."""

@@ -373,16 +373,20 @@ class Tracker:
                 cell  # The stop button is obeyed, and the scan is repeated before the next cell.
             )
 
-    def after_statement(self, files: Sequence[reads.Read] = ()) -> None:
-        """Takes the last cell of a script, which has read these files. It waits while the pending steps are large."""
+    def after_statement(self, files: Sequence[reads.Read] = ()) -> bool:
+        """Takes the last cell of a script, which has read these files, and returns whether it may touch a frame.
+
+        It waits while the pending steps are large.
+        """
         if not self.on:
-            return
+            return True
         code = self._shell.cells[-1]
-        if files or not code or self._may_touch_frames(code):
-            self._scan_cell(FinishedCell(files), cells())
-            self._worker.wait_for_room()
-        else:
+        if not files and code and not self._may_touch_frames(code):
             self._hashes.note_code(code)
+            return False
+        self._scan_cell(FinishedCell(files), cells())
+        self._worker.wait_for_room()
+        return True
 
     def _may_touch_frames(self, code: str) -> bool:
         """Whether some code names a table, or a value that came from one. A scan takes far longer than this test."""
