@@ -73,6 +73,18 @@ def _flags():
         yield name, Case(plan, SIZES[1])
 
 
+def _ordered_balances():
+    """Most rows of a large table remain."""
+    rows = SIZES[-1]
+    kept = sort(where(T, "(>= id 7)"), "p")
+    for name, plan in (
+        ("copied columns", select(kept, "id x s")),
+        ("computed columns", select(kept, "id", total="(+ (+ (* 3 x) p) 1)", product="(* x y)")),
+    ):
+        yield f"ordered balance with {name}", Case(plan, rows)
+    yield "ordered balance without inline columns", Case(select(kept, "id x"), rows, inlines=False)
+
+
 def cases():
     """By name."""
     earlier = plan_cases_v4.cases()
@@ -83,4 +95,4 @@ def cases():
     for name in AT_EVERY_SIZE:
         named[f"{name}, without inline columns"] = replace(named[name], inlines=False)
         named |= {f"{name}, {rows} rows": Case(_plans(rows)[name], rows) for rows in SIZES[1:]}
-    return named | dict(_joins()) | dict(_flags())
+    return named | dict(_joins()) | dict(_flags()) | dict(_ordered_balances())

@@ -58,9 +58,11 @@ _GADGETS = {
 
 _LEAN_GADGETS = {
     "counted rows": ("placement", "count_before"),
+    "ordered balances": ("circuit:Circuit", "ordered_balance"),
     "steps to the next row": ("ordering", "next_row_terms"),
     "parts of a shuffle": ("lean_filters", "has_place_in"),
     "first rows": ("lean_filters", "is_first_of_key"),
+    "first rows in place of a window": ("first_rows", "Nonnegative"),
     "ascending keys": ("ascending_keys", "next_row_terms"),
     "keys that are looked up": ("joins:Equijoin", "_note_looked_up_columns"),
     "output columns in place of copies": ("spare_columns", "_constraint_with"),

@@ -12,7 +12,15 @@ from unittest.mock import patch
 import pyarrow as pa
 
 from tests.circuits.statements.plans.scans.tiny import as_many_rows
-from zkp_nb.circuits.plans import ascending_keys, column_types, joins, lowering, one_hot, rows
+from zkp_nb.circuits.plans import (
+    ascending_keys,
+    column_types,
+    joins,
+    lowering,
+    one_hot,
+    ordered_balances,
+    rows,
+)
 from zkp_nb.circuits.plans.circuit import WIDTHS, Circuit, Subject
 from zkp_nb.circuits.plans.floats import compact
 from zkp_nb.circuits.plans.floats.leeway import Leeway
@@ -76,12 +84,15 @@ class Choices(NamedTuple):
         if self.arithmetic == "floating":
             overrides += [patch.object(Leeway, "follow", lambda leeway, own: follow(leeway, own or "numpy"))]
         if self.gadgets == "large":
-            # The row counts from which the prover picks limbs, spaces for groups, and compact floats.
+            # The row counts from which the prover picks limbs, spaces for groups, compact floats and ordered balances.
             overrides += [
                 patch.object(module, "SMALL", 0)
                 for module in (ascending_keys, column_types, joins, lowering, one_hot, rows)
             ]
-            overrides += [patch.object(compact, "LARGE", 1)]
+            overrides += [
+                patch.object(compact, "LARGE", 1),
+                patch.object(ordered_balances, "MAX_COUNTED_ROWS", 1),
+            ]
         if self.gadgets == "scans":
             overrides += [as_many_rows(), settings.publishing_values()]
         with ExitStack() as stack:

@@ -30,7 +30,7 @@ from tests.circuits.statements.plans.building import (
 from tests.circuits.statements.plans.lean.helpers import POSITIVE, SORTED, deduplicated
 from tests.circuits.statements.plans.shuffles_helpers import FIRST_TWO, PLACE
 from tests.compatibility.examples import Frames
-from zkp_nb.circuits.plans import ascending_keys, one_hot
+from zkp_nb.circuits.plans import ascending_keys, one_hot, ordered_balances
 from zkp_nb.circuits.plans.circuit import LEAN_FORMAT
 from zkp_nb.formats.plan.expressions import Column, call
 from zkp_nb.formats.plan.operators import Filter, Plan, Sort, tables_of
@@ -60,6 +60,7 @@ def as_lean(*, inlines: bool) -> Iterator[None]:
         ),
         patch.object(ascending_keys, "SMALL", 1),
         patch.object(one_hot, "SMALL", 1),
+        patch.object(ordered_balances, "MAX_COUNTED_ROWS", 1),
     ):
         yield
 
@@ -81,6 +82,7 @@ _LATER_PART = where(T, ">=", PLACE, number(2))
 
 LEAN_PLANS = {
     "count": _target(POSITIVE, "kx", x=[10, 12, 13]),
+    "ordered-balance": _target(select(ordered(where(T, "!=", K, number(1)), P), X), "kx", x=[10, 11, 12, 14]),
     "few-rows": _target(select(ordered(where(T, "=", K, number(1)), P), X), "kx", x=[13]),
     "packed-position": _target(SORTED, "kx", x=[11, 14, 13, 10, 12]),
     "key-in-place": _target(select(ordered(T, K), K), "k", k=[0, 0, 1, 2, 2]),

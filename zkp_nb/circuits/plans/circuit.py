@@ -133,6 +133,8 @@ class Circuit:
         """Intervals that hold on all rows without relying on the window of a large table."""
         self.bounded: dict[Wire, tuple[int, int]] = {}
         """The intervals that comparisons on all rows prove of committed columns."""
+        self.replaceable_windows: dict[Wire, tuple[int, int]] = {}
+        """Columns of large tables with their intervals. Bounds within these replace the range check of the window."""
         self.looked_up: list[tuple[Wire, Wire]] = []
         """Pairs of committed columns. A lookup proves that each cell of the first is one of the second."""
         self.hides_magnitudes = False
@@ -328,6 +330,11 @@ class Circuit:
         No constraint depends on it. Only a privacy review reads the sizes, which are those of the live rows, or -1.
         """
 
+    def note_bounds(self, column: Wire, least: int, most: int) -> None:
+        """Records that constraints prove a column to lie in an interval on all rows, without relying on its window."""
+        known = self.bounded.get(column, (least, most))
+        self.bounded[column] = max(least, known[0]), min(most, known[1])
+
     def add(self, constraint: Constraint) -> None:
         """Adds a constraint; a repeated one is added once."""
         self.constraints[constraint] = None
@@ -346,6 +353,17 @@ class Circuit:
             return Side(side.rows, side.weight.flat(), key, amounts)
 
         self.add(Balance(tuple(map(linearize, left)), tuple(map(linearize, right)), copies))
+
+    def ordered_balance(self, live: Side, listed: Side, copies: tuple[Copy, ...]) -> None:
+        """Requires the rows of weight 1 to have, in their order, the keys of all rows of another space."""
+        self.check_whole()
+        assert listed.weight == ONE
+        assert live.key[0] == listed.key[0] == ONE  # It makes the sides agree in their numbers of rows.
+        left, right = (
+            Side(side.rows, side.weight.flat(), tuple(term.flat() for term in side.key))
+            for side in (live, listed)
+        )
+        self.add(Balance((left,), (right,), copies, is_ordered=True))
 
     def allocate(self, rows: int, type_: ColumnType, cells: Callable[[], Integers]) -> Wire:
         """A new column of the witness table with that many rows."""

@@ -176,6 +176,7 @@ class ColumnTypes:
             least, most = _type_range_in_steps(column, window.step)
             reach = 1 << window.bits + (_TIGHT_SLACK if self._circuit.has_tight_windows else _SLACK)
             low, high = max(-reach, least), min(reach, most)
+            self._circuit.replaceable_windows[wire] = low, high
         else:
             self._circuit.grounded[wire] = low, high
         return rows.space.term(wire, low, high)

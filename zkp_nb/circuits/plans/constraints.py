@@ -6,11 +6,12 @@ from abc import ABC, abstractmethod
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from functools import cache, cached_property, lru_cache
-from itertools import chain
+from itertools import chain, starmap
 from typing import TYPE_CHECKING, Final, NamedTuple, TypeAlias
 
 from zkp_nb.circuits.plans import integers
 from zkp_nb.circuits.plans.integers import Integers
+from zkp_nb.circuits.plans.ordered_balances import base_of_weights, powers_by_dead_rows
 from zkp_nb.circuits.plans.shuffle_sums import shuffle_sums
 from zkp_nb.circuits.plans.terms import ONE, Form, Term, Wire, evaluate, evaluate_words, lift
 from zkp_nb.circuits.programs.builder import Builder
@@ -18,7 +19,7 @@ from zkp_nb.circuits.programs.expr import Entry, Expr
 from zkp_nb.circuits.programs.pool import POOLED_ROWS
 from zkp_nb.circuits.programs.sources import Cell, Placed
 from zkp_nb.circuits.programs.witness import words
-from zkp_nb.formats.cells.encoding import Cells
+from zkp_nb.formats.cells.encoding import FIELD_MODULUS, Cells
 from zkp_nb.formats.plan.shuffles import Shuffle
 from zkp_nb.srs import MAX_SMALL_ROWS
 from zkp_nb.util.arrays import np
@@ -145,6 +146,7 @@ class Balance:
         is_product: the left sides differ only in their weights and in their keys 0, 1, ..., and so do the right ones.
         is_weighted: it may be compiled to weighted totals although it has several right sides.
         is_shift: it relates each row of one space to the next, as `require_shift` does.
+        is_ordered: there is one side each, with the amount 1, and their rows of weight 1 also have the same order.
     """
 
     left: tuple[Side, ...]
@@ -154,6 +156,7 @@ class Balance:
     is_product: bool = False
     is_weighted: bool = False
     is_shift: bool = False
+    is_ordered: bool = False
 
     @cached_property
     def summed_sides(self) -> list[Side]:
@@ -226,13 +229,19 @@ def wires_of(constraint: Constraint) -> Iterator[Wire]:
 
 
 def shuffle_columns(constraints: Iterable[Constraint]) -> set[Wire]:
-    """Returns the columns that must be in a witness table, since the weights of a shuffle are hashed from its id."""
+    """Returns the columns that must stay in a witness table, since the weights of a shuffle are hashed from its id."""
     return {
         wire
         for constraint in constraints
         if isinstance(constraint, Balance) and isinstance(constraint.right, ShuffleRows)
         for wire in wires_of(constraint)
     }
+
+
+def weighed_columns(constraints: Collection[Constraint]) -> set[Wire]:
+    """Returns the columns that must be in a table, since their weights are known before the proof begins."""
+    ordered = (balance for balance in constraints if isinstance(balance, Balance) and balance.is_ordered)
+    return shuffle_columns(constraints).union(*map(wires_of, ordered))
 
 
 def reads_positions(constraints: Iterable[Constraint]) -> bool:
@@ -341,6 +350,9 @@ class Compiler:
         if balance.is_shift:
             self._add_shift(*balance.left, *balance.right)
             return
+        if balance.is_ordered:
+            self._add_ordered(*balance.left, *balance.right)
+            return
         if isinstance(balance.right, ShuffleRows) and balance.right.is_summed:
             self._add_shuffle_sums(balance.left[0], balance.right)
             return
@@ -362,6 +374,36 @@ class Compiler:
         source, alpha = self._source(before_last.rows), self._builder.challenge("plan/alpha")
         ahead, own = (self._fold(side.key[1:], alpha) for side in (before_last, after_first))
         self._builder.equate_with_next_row(source, ahead, own)
+
+    def _add_ordered(self, ours: Side, theirs: Side) -> None:
+        """Adds an ordered balance. Its right side has all rows."""
+        builder, source, target = self._builder, self._source(ours.rows), self._source(theirs.rows)
+        rho = base_of_weights([self._describe_side(ours), self._describe_side(theirs)])
+        inverse = pow(rho, -1, FIELD_MODULUS)
+
+        def corrections() -> Cells:
+            return powers_by_dead_rows(inverse, self._values(ours.weight, ours.rows) == 0)
+
+        live = self._term_expr(ours.weight)
+        correction = builder.aux(source, "order", corrections)
+        builder.require_in_first_row(source, correction - 1)
+        builder.equate_with_next_row(source, correction * (live + (1 - live) * inverse), correction)
+        own, shown = (self._fold(side.key, builder.challenge("plan/alpha")) for side in (ours, theirs))
+        builder.equate_power_sums((source, correction * live * own), (target, shown), rho)
+
+    def _describe_side(self, side: Side) -> list[object]:
+        """Returns the rows and the linear terms of a side, with each column named by the id of its table."""
+
+        def describe(wire: Wire, factor: int) -> list[object]:
+            if wire.part in ("index", "first"):
+                return [factor, "", wire.column, wire.part, wire.step]
+            cell = self._cell(wire)
+            return [factor, cell.source.dataset, cell.column, wire.part, wire.step]
+
+        terms = (side.weight, *side.key)
+        assert not any(term.products for term in terms)
+        forms = (term.linear for term in terms)
+        return [side.rows, *([constant, *starmap(describe, wires)] for wires, constant in forms)]
 
     def _add_shuffle_sums(self, side: Side, public: ShuffleRows) -> None:
         """Adds the balance of a shuffle. Its side has all rows, and as its key their number and witness columns."""

@@ -10,11 +10,13 @@ from collections.abc import Sequence
 from functools import cache, partial
 
 from zkp_nb.circuits.plans import integers
+from zkp_nb.circuits.plans.constraints import Nonnegative
 from zkp_nb.circuits.plans.integers import Integers, Places
 from zkp_nb.circuits.plans.keys import Key
 from zkp_nb.circuits.plans.neighbours import differences
 from zkp_nb.circuits.plans.rows import Rows
-from zkp_nb.circuits.plans.terms import ZERO, Term, lift
+from zkp_nb.circuits.plans.terms import ONE, ZERO, Term, lift
+from zkp_nb.circuits.programs.ranges import MAX_WIDTH
 from zkp_nb.util.arrays import np
 
 
@@ -62,7 +64,23 @@ def is_first_of_key(rows: Rows, key: Key, *, from_end: bool) -> Term:
     has_same_key = _require_ascent(rows, steps[: len(parts)], steps[len(parts)])
     for step in steps[len(parts) + 1 :]:
         rows.require_zero(has_same_key * step)
+    if rows.live == ONE and len(parts) == 1:
+        _bound_by_ends(unit, parts[0], least=start[0] + 1, greatest=end[0])
     return 1 - has_same_key
+
+
+def _bound_by_ends(unit: Rows, key: Term, *, least: Term, greatest: Term) -> None:
+    """Proves the interval of a key that ascends on all rows from its ends, if that saves its window's range check."""
+    circuit, column = unit.circuit, key.wire
+    if column is None or column not in circuit.replaceable_windows:
+        return
+    low, high = circuit.replaceable_windows[column]
+    width = (high - low).bit_length()
+    if width > MAX_WIDTH:
+        return
+    for distance in (least - low, high - greatest):
+        circuit.add(Nonnegative(unit.count, ONE, distance, width))
+    circuit.note_bounds(column, low, high)
 
 
 def _require_ascent(rows: Rows, key_steps: Sequence[Term], position_step: Term) -> Term:

@@ -12,7 +12,7 @@ from typing import TypeAlias, override
 
 from zkp_nb.circuits.plans import integers
 from zkp_nb.circuits.plans.circuit import Circuit
-from zkp_nb.circuits.plans.constraints import Compiler, plain_wires, shuffle_columns, wires_of
+from zkp_nb.circuits.plans.constraints import Compiler, plain_wires, weighed_columns, wires_of
 from zkp_nb.circuits.plans.integers import Integers
 from zkp_nb.circuits.plans.terms import Wire
 from zkp_nb.circuits.programs.builder import Builder
@@ -40,7 +40,7 @@ class WitnessLayout:
         self.plain = plain_wires(circuit.constraints)
         read = {wire for constraint in circuit.constraints for wire in wires_of(constraint)}
         witnesses = {wire for wire in read if wire.is_witness}
-        self.inline = (witnesses & self.plain) - shuffle_columns(circuit.constraints)
+        self.inline = (witnesses & self.plain) - weighed_columns(circuit.constraints)
         self.tabled: dict[int, list[Wire]] = {}
         for wire in sorted(witnesses - self.inline):
             self.tabled.setdefault(wire.rows, []).append(wire)

@@ -10,6 +10,7 @@ from zkp_nb.circuits.plans.constraints import Copy, Zero
 from zkp_nb.circuits.plans.integers import Places
 from zkp_nb.circuits.plans.keys import copy_terms
 from zkp_nb.circuits.plans.neighbours import count_before
+from zkp_nb.circuits.plans.ordered_balances import suits_ordered_balance
 from zkp_nb.circuits.plans.ordering import Order, require_ascending
 from zkp_nb.circuits.plans.permutations import part_of
 from zkp_nb.circuits.plans.rows import Rows
@@ -96,6 +97,11 @@ class Placement:
         rows = self.rows
         moved = copy_terms(sent, rows.space, target.space, places)
         ours, theirs = [*ours, *sent], [*theirs, *moved]
+        is_physical = not self.order.blurs and self.order.is_physical_order(rows)
+        if is_physical and suits_ordered_balance(rows.count, target.count):
+            rows.circuit.ordered_balance(rows.side(ours), target.side(theirs), copies)
+            self.site.is_open = False
+            return moved
         if destination := self._destination(target.count):
             if rows.circuit.proving and not self.has_rows_at(
                 places(), target, [(destination, target.space.index)]

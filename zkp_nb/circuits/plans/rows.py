@@ -242,8 +242,7 @@ class Rows:
                 low, high = low + min(ends), high + max(ends)
         if abs(sign) == 1:
             least, most = sorted((sign * (-bound - high), sign * (bound - low)))
-            known = circuit.bounded.get(column, (least, most))
-            circuit.bounded[column] = max(least, known[0]), min(most, known[1])
+            circuit.note_bounds(column, least, most)
 
     def times(self, a: Term, b: Term) -> Term:
         """The product. Factors whose intervals would make it too large are proven to be smaller."""

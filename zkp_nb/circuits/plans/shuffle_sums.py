@@ -37,12 +37,13 @@ def shuffle_sums(shuffle: Shuffle, witness_id: str, *, by_powers: bool = False) 
         by_powers: the weight of a row is `rho` to the power of its number.
     """
     text = f"zkp_nb/shuffle/v1 {witness_id} {shuffle.rows} {shuffle.seed} {shuffle.draw} {shuffle.recipe}"
-    weights = Weights(gamma=_hash_to_field(f"gamma {text}"), rho=_hash_to_field(f"rho {text}"))
+    weights = Weights(gamma=hash_to_field(f"gamma {text}"), rho=hash_to_field(f"rho {text}"))
     add_up = _power_sum if by_powers else _weighted_sum
     return ShuffleSums(weights, tuple(add_up(column, weights) for column in shuffle.columns()))
 
 
-def _hash_to_field(text: str) -> int:
+def hash_to_field(text: str) -> int:
+    """Returns the SHA-512 of a text as a field element."""
     return int.from_bytes(sha512(text.encode()).digest(), "big") % FIELD_MODULUS
 
 

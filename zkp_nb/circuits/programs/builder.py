@@ -60,6 +60,23 @@ class Builder(Selectors, Assembly):
         powers = self.row_powers(source.extent, self.constant(base))
         self._sums[None, powers * value, self.constant(total)] = None
 
+    def equate_power_sums(self, left: tuple[Placed, Expr], right: tuple[Placed, Expr], base: int) -> None:
+        """Constrains the sums of `value base^row` over the rows of two tables to be equal.
+
+        The base must be hashed from all that decides both values, except for challenges.
+        """
+        for source, value in (left, right):
+            self.check_extent(source, value)
+        ours, theirs = (
+            self.row_powers(source.extent, self.constant(base)) * value for source, value in (left, right)
+        )
+        self.cancel(ours - theirs)
+
+    def require_in_first_row(self, source: Placed, expr: Expr) -> None:
+        """Constrains `expr` to be 0 on the first row of the table."""
+        self.check_extent(source, expr)
+        self._constraints[self.mask(Extent(source.extent.depth, 1)) * expr] = None
+
     def require_weighted_sum(self, source: Placed, value: Expr, weights: Weights, total: int) -> None:
         """Constrains the values of a table's rows to add up to a constant, each with the weight of its position."""
         self.check_extent(source, value)

@@ -34,6 +34,9 @@ def holds(circuit, constraint) -> bool:
     def values(rows, *terms):
         return zip(*(cells_of(circuit, rows, each) for each in terms), strict=True)
 
+    def live_keys(side):
+        return [row for row in values(side.rows, side.weight, *side.key) if row[0]]
+
     def totals(sides):
         found = Counter()
         for side in sides:
@@ -52,6 +55,8 @@ def holds(circuit, constraint) -> bool:
             )
         case IsZero(rows, weight, term, result):
             return all(not live or bit == (x == 0) for live, x, bit in values(rows, weight, term, result))
+        case Balance((left,), (right,), is_ordered=True):
+            return live_keys(left) == live_keys(right)
         case Balance(left, right):
             return totals(left) == totals(right)
 

@@ -85,6 +85,8 @@ class Forger(Circuit):
                 return all(
                     not live or bit == (x == 0) for live, x, bit in self._rows(rows, weight, term, result)
                 )
+            case Balance((left,), (right,), is_ordered=True):
+                return self._live_keys(left) == self._live_keys(right)
             case Balance(left, right):
                 return self._totals(left) == self._totals(right)
         raise AssertionError(constraint)
@@ -92,6 +94,9 @@ class Forger(Circuit):
     def _rows(self, rows, *terms):
         columns = (cells_of(self, rows, each) for each in terms)
         return [[cell % FIELD_MODULUS for cell in row] for row in zip(*columns, strict=True)]
+
+    def _live_keys(self, side):
+        return [row for row in self._rows(side.rows, side.weight, *side.key) if row[0]]
 
     def _totals(self, sides):
         found = Counter()
