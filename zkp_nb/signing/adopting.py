@@ -9,7 +9,7 @@ from __future__ import annotations
 import base64
 import os
 from collections.abc import Iterable, Iterator, Mapping
-from contextlib import suppress
+from contextlib import contextmanager, suppress
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -17,6 +17,7 @@ from pydantic import ValidationError
 
 from zkp_nb import srs
 from zkp_nb.circuits.naming import fence
+from zkp_nb.circuits.programs.program import Extent
 from zkp_nb.circuits.wording import listed
 from zkp_nb.errors import MethodError, ProofRejected, SetupError, TableError, VaultError, ZkpError
 from zkp_nb.formats.bundles import BASES, REPLY, Bundle
@@ -29,7 +30,7 @@ from zkp_nb.proving.project.kept_datasets import KeptDataset, find_datasets, kee
 from zkp_nb.proving.project.signatures import KeptSignature, request_folder, signers_setups_folder
 from zkp_nb.proving.project.source_files import ReadTable
 from zkp_nb.proving.setup_headers import HEADER_BYTES, held_lanes, key_of_bases
-from zkp_nb.proving.setup_size import size_of_bases
+from zkp_nb.proving.setup_size import has_room, key_grids, size_of_bases
 from zkp_nb.signing.messages import (
     CONTRIBUTOR,
     Reply,
@@ -135,8 +136,10 @@ def adopt_signatures(
             if bases:
                 file = _values_file(table.name, pending, folder)
                 copies.append(file)
-                values = _read_again(requested[table.name], file)
-                _check_commitment(table, values, pending, bases, bundle.name, progress)
+                # Unpacking the points briefly takes much memory, so it comes before the values are read.
+                with _prover_with_points(bases, table.record.n_rows, progress) as prover:
+                    values = _read_again(requested[table.name], file)
+                    _check_commitment(table, values, pending, prover, bundle.name, progress)
             elif not _is_offered(table, requested[table.name]):
                 raise damaged(
                     bundle.name, f"The dataset of {fence(table.name)} is not the one in the request."
@@ -266,6 +269,18 @@ def _delete_copies(files: Iterable[Path], project: Path) -> None:
                 file.unlink()
 
 
+@contextmanager
+def _prover_with_points(bases: Path, rows: int, progress: Progress | None) -> Iterator[LocalProver]:
+    """Yields a prover under an installed setup. It has checked the points for that many rows, if there is room."""
+    key, lanes = key_of_bases(bases), held_lanes(bases)
+    prover = LocalProver()
+    with srs.using(srs.srs_id_of(key), lanes):
+        if has_room(rows, lanes, *key_grids(key)):
+            depth = srs.table_depth(rows)
+            prover.srs(depth, Extent(depth, rows).lanes, stage(progress, "set-up"))
+        yield prover
+
+
 def _read_again(requested: RequestedTable, file: Path) -> ReadTable:
     place = os.path.normpath(file)
     todo = "Put the file back as it was, or write a new request."
@@ -285,7 +300,7 @@ def _check_commitment(
     table: SignedTable,
     values: ReadTable,
     pending: PendingRequest,
-    bases: Path,
+    prover: LocalProver,
     name: str,
     progress: Progress | None,
 ) -> None:
@@ -293,10 +308,13 @@ def _check_commitment(
     record = table.record
     try:
         fault = record_fault(
-            record, values.cells, srs.srs_id_of(key_of_bases(bases)), is_padded=pending.request.is_padded
+            record,
+            values.cells,
+            srs.srs_id_of(prover.verification_key()),
+            is_padded=pending.request.is_padded,
         )
         fault = fault or _unusual_field(table, values)
-        fault = fault or _other_commitment(table, values, bases, progress)
+        fault = fault or _other_commitment(table, values, prover, progress)
     except (MethodError, TableError, ProofRejected, SetupError) as error:
         fault = f"does not fit your values. {error}"
     if fault:
@@ -317,11 +335,12 @@ def _unusual_field(table: SignedTable, values: ReadTable) -> str:
     return ""
 
 
-def _other_commitment(table: SignedTable, values: ReadTable, bases: Path, progress: Progress | None) -> str:
+def _other_commitment(
+    table: SignedTable, values: ReadTable, prover: LocalProver, progress: Progress | None
+) -> str:
     record = table.record
-    with srs.using(record.srs_id, held_lanes(bases)):
-        cells = cast_to_record(values.cells, record)
-        is_same = has_commitments(LocalProver(), cells, record, bytes.fromhex(table.seed), progress)
+    cells = cast_to_record(values.cells, record)
+    is_same = has_commitments(prover, cells, record, bytes.fromhex(table.seed), progress)
     return "" if is_same else "is a commitment to other values than yours"
 
 
