@@ -210,6 +210,8 @@ class _Parser:
     def _plain(self, delimiter: str, evidence: set[str | None]) -> Any:
         """The numbers without separators. An ambiguous column (only values like 1,200) follows the other columns."""
         values, mark = self.values, self.marks[0]
+        if numbers.are_digits(values):
+            return values
         if len(self.marks) == 2 and any_match(values, "[.,]"):
             has_commas = any_match(values, ",")
             # Next to 950, 1.200 is unlikely to mean 1.2. A single column has no delimiter to give a hint.

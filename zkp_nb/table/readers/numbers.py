@@ -28,7 +28,12 @@ def all_match(text: Any, pattern: str) -> bool:
 
 def any_match(text: Any, pattern: str) -> bool:
     """Whether some value matches."""
-    return bool(pc.any(pc.match_substring_regex(text, pattern)).as_py())
+    return any(pc.any(pc.match_substring_regex(part, pattern)).as_py() for part in (text[:_PROBE], text))
+
+
+def are_digits(text: Any) -> bool:
+    """Whether every value that is not null consists of ASCII digits. It is much faster than a pattern."""
+    return bool(pc.all(pc.ascii_is_decimal(text), min_count=0).as_py())
 
 
 def with_ascii_signs(text: Any) -> Any:
@@ -41,7 +46,10 @@ def with_ascii_signs(text: Any) -> Any:
 
 def decimal_separators(text: Any, file: DataFile) -> str:
     """The decimal separators under which every value is a number: none, `.`, `,`, or both."""
-    return "".join(mark for mark in file.known_decimal or ".," if all_match(text, number_pattern(mark, file)))
+    marks = file.known_decimal or ".,"
+    if are_digits(text):
+        return marks
+    return "".join(mark for mark in marks if all_match(text, number_pattern(mark, file)))
 
 
 def number_pattern(mark: str, file: DataFile) -> str:
