@@ -181,6 +181,8 @@ class Step:
         unchanged = subject.dataset_id in sources
         if unchanged and (known := self._latest_receipt(subject, ProofEntry)):
             return known
+        if unchanged and not subject.parents and (known := self._latest_receipt(subject, AssertedEntry)):
+            return known  # Without a parent, it would be proven like a source.
         if self._variable and not (sources or self._hints):
             # It may have been saved and read back.
             known = self._latest_receipt(subject, ProofEntry)
