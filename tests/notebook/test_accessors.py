@@ -172,4 +172,6 @@ def test_a_script_has_variables_too(tmp_path: Path) -> None:
     done = subprocess.run(
         [sys.executable, "-c", code], cwd=tmp_path, capture_output=True, text=True, check=True
     )
-    assert done.stdout == "Every row of `first` is a row of `loans` used at most once. [proven; weak]\n"
+    sentence, remedy = done.stdout.splitlines()
+    assert sentence == "Every row of `first` is a row of `loans` used at most once. [proven; weak]"
+    assert "zkp.track()" in remedy

@@ -54,7 +54,7 @@ def test_a_way_begins_with_what_was_read(saved: Notebook) -> None:
 @pytest.mark.slow("workflows")
 def test_the_next_day_goes_on_where_the_last_one_ended(saved: Notebook) -> None:
     saved.run("%zkp_commit loans\nadults = loans[loans.age >= 18]\nadults.to_parquet('adults.parquet')")
-    before = saved.run("%zkp_prove adults").datasets[-1].id
+    (before,) = saved.run("%zkp_prove adults").file.entry.named()["outputs"]
     restarted(saved)
     saved.run("import pandas as pd\ngrown = pd.read_parquet('adults.parquet')")
     saved.run("dear = grown[grown.income > 2000]")

@@ -116,7 +116,7 @@ def test_a_constant_that_nobody_wrote_is_committed_and_not_shown(notebook, mid, 
         ("src.sort_values('k', kind='stable')", True),
         ("src.sort_values('a')", True),
         ("src.assign(b=src.a + 1)", True),
-        ("src[src.a > 2]", False),
+        ("src[src.a > 2]", True),
     ],
 )
 def test_the_first_rows_are_exact_after_a_step_that_proves_the_order(notebook, mid, code, exact):
