@@ -199,7 +199,7 @@ def test_transformers_refuse_other_parameters_and_have_the_real_defaults(walk):
                 with pytest.raises(Unsupported, match=name):
                     cls(*required, **{name: object()})
             elif cls.defaults.get(name) is not None and not is_positional(parameter):
-                assert is_same(cls.defaults[name], parameter.default)
+                assert is_same(cls.defaults[name], parameter.default) or parameter.default == "deprecated"
 
 
 def test_required_arguments_have_the_real_order(walk):

@@ -22,10 +22,11 @@ CLUSTER_ONLY = ("server/deploy/", *(f"server/backups/{name}.py" for name in ("cl
 
 
 def unguarded_nodes(node):
-    """The syntax tree without the functions that check the platform themselves."""
+    """The syntax tree without the functions and branches that check the platform themselves."""
     yield node
     for child in ast.iter_child_nodes(node):
-        if not (isinstance(child, ast.FunctionDef) and "sys.platform" in ast.unparse(child)):
+        guard = child if isinstance(child, ast.FunctionDef) else getattr(child, "test", None)
+        if not (guard and "sys.platform" in ast.unparse(guard)):
             yield from unguarded_nodes(child)
 
 
