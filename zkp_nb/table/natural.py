@@ -58,7 +58,7 @@ def natural(column: Column) -> Column:
             cells: Cells | list[int] = to_ints(data[0]) if type_.wide else data[0]
             type_, vector = natural_decimals(column.name, cells, type_.scale)
             data = (vector,)
-        case "float64":
+        case "float64" if _may_be_decimals(data[0], null):
             values = float_values(data[0])
             type_, vector = natural_floats(values if null is None else np.where(null, 0.0, values), null)
             data = (vector,)
@@ -68,6 +68,13 @@ def natural(column: Column) -> Column:
     if type_ == column.type and (null is None) != column.nullable:
         return column
     return Column.of(column.name, type_, data, null, column.texts)
+
+
+def _may_be_decimals(codes: Cells, null: Cells | None) -> bool:
+    """Whether the first floats are decimals of one scale. Otherwise the column need not be decoded."""
+    values = float_values(codes[:_PROBE])
+    present = values if null is None else values[~null[:_PROBE]]
+    return any(have_scale(present, scale) for scale in range(FLOAT_MAX_SCALE + 1))
 
 
 def natural_integers(cells: Cells) -> tuple[ColumnType, Cells]:

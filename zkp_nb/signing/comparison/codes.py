@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Callable, Sequence
 from contextlib import suppress
 from datetime import datetime
 from decimal import Context, Decimal
@@ -13,7 +14,8 @@ import numpy.typing as npt
 import pyarrow as pa
 import pyarrow.compute as pc
 
-from zkp_nb.formats.cells.encoding import float_values, to_ints
+from zkp_nb.formats.cells.columns import Part
+from zkp_nb.formats.cells.encoding import Cells, float_values, to_ints
 from zkp_nb.formats.cells.types import UNITS
 from zkp_nb.signing.comparison.matching import Codes, codes_of
 from zkp_nb.signing.comparison.spellings import NO_ZONE
@@ -35,9 +37,20 @@ _PLAIN_NUMBER: Final = re.compile(
 
 def hash_codes(signed: ValueColumn, own: ValueColumn) -> Codes:
     """Returns the codes of two columns of texts, bytes or lists."""
-    heads = np.concatenate([column.cells.parts[0].cells for column in (signed, own)])
-    codes = codes_of(heads)
-    tails = np.concatenate([column.cells.parts[1].cells for column in (signed, own)]).view(np.uint64)
+    return _codes_of_both(_hash_codes, signed.cells.parts[:2], own.cells.parts[:2])
+
+
+def _codes_of_both(encode: Callable[..., Codes], signed: Sequence[Part], own: Sequence[Part]) -> Codes:
+    """Returns the codes of the cells of both columns. Most are equal row by row, and are then encoded only once."""
+    if all(map(Part.equals, signed, own)):
+        return np.tile(encode(*(part.cells for part in signed)), 2)
+    return encode(
+        *(np.concatenate([ours.cells, theirs.cells]) for ours, theirs in zip(signed, own, strict=True))
+    )
+
+
+def _hash_codes(heads: Cells, tail_bytes: Cells) -> Codes:
+    codes, tails = codes_of(heads), tail_bytes.view(np.uint64)
     # Someone can find two texts whose hashes begin alike.
     first_rows = np.searchsorted(np.maximum.accumulate(codes), codes)
     return codes if np.array_equal(tails, tails[first_rows]) else codes_of(heads, *tails.T)
@@ -46,7 +59,7 @@ def hash_codes(signed: ValueColumn, own: ValueColumn) -> Codes:
 def number_codes(signed: ValueColumn, own: ValueColumn) -> tuple[Codes, Codes]:
     """Returns codes in which floats that agree to 15 digits are equal, and then the exact codes."""
     if signed.cells.type == own.cells.type and signed.kind != "float64" and not signed.cells.type.wide:
-        codes = codes_of(np.concatenate([signed.cells.data[0], own.cells.data[0]]))
+        codes = _codes_of_both(codes_of, signed.cells.parts[:1], own.cells.parts[:1])
         return codes, codes
     signed_floats, signed_long = floats_of(signed)
     own_floats, own_long = floats_of(own)
