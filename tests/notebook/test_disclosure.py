@@ -107,12 +107,12 @@ PRIVATE = {
 # The code that makes `out`, a constant of its statement, and why that may be public.
 PUBLIC = {
     "literal": ("out = src[src.name == 'Person-007']", "Person-007", "literal"),
-    "literal maximum": ("out = src[src.income == 987654]", 987654, "literal"),
+    "literal maximum": ("out = src[src.income == 987654]", "987654", "literal"),
     "variable": ("who = ['Person-007', 'Person-001']\nout = src[src.name.isin(who)]", "Person-001", "literal"),
     "comprehension": (
         "who = [f'Person-{i:03}' for i in range(3)]\nout = src[src.name.isin(who)]", "Person-002", "literal",
     ),
-    "arithmetic": ("limit = 30000 + 11\nout = src[src.income == limit]", 30011, "literal"),
+    "arithmetic": ("limit = 30000 + 11\nout = src[src.income == limit]", "30011", "literal"),
     "date": ("out = src[src.day == pd.Timestamp('2021-06-21')]", "2021-06-21T00:00:00", "literal"),
     "function": (
         "def only(frame, who='Person-007'):\n    return frame[frame.name == who]\nout = only(src)",
@@ -120,8 +120,8 @@ PUBLIC = {
     ),
     "query": ("out = src.query(\"name == 'Person-007'\")", "Person-007", "literal"),
     "SQL": ("out = zkp.sql(\"SELECT * FROM src WHERE name = 'Person-007'\")", "Person-007", "literal"),
-    "SQL f-string": ("n = 30011\nout = zkp.sql(f'SELECT * FROM src WHERE income = {n}')", 30011, "literal"),
-    "polars": (POLARS + "out = pol.filter(pl.col('income') == 30011)", 30011, "literal"),
+    "SQL f-string": ("n = 30011\nout = zkp.sql(f'SELECT * FROM src WHERE income = {n}')", "30011", "literal"),
+    "polars": (POLARS + "out = pol.filter(pl.col('income') == 30011)", "30011", "literal"),
     "beside a mean": ("out = src[(src.income < src.income.mean()) & (src.age > 110)]", "110", "literal"),
     "label": ("usual = eval('src.dx.mode()[0]')\nout = src[src.dx == usual]", "cold", "label"),
     "dummies": ("out = pd.get_dummies(src, columns=['ward'])", "west", "label"),

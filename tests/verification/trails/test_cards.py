@@ -131,7 +131,7 @@ def test_the_buttons_of_a_signed_trail(signed, tmp_path):
         trail = receipt_bundle(notebook.run("older.zkp.prove()"))[NOTES_TYPE]["trail"]
         ((dataset_id, _),) = trail["frames"]
         file = prepare_trail(dataset_id)
-        assert "filter on age: 30" in to_html(file.preview)
+        assert "age &gt;= 30" in to_html(file.preview)
         (tmp_path / file.name).write_bytes(file.content)
         assert first_line(check(tmp_path / "older.html", signed.editor)).startswith("Confirmed")
         assert notebook.run("%zkp_verify older.html").status == "unconfirmed"
