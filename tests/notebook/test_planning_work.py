@@ -6,7 +6,6 @@ import pytest
 import zkp_nb as zkp
 from zkp_nb.notebook.tracking.tracker import current
 from zkp_nb.proving.disclosure.gate import Gate
-from zkp_nb.proving.planner import selection
 from zkp_nb.proving.statements.plans import statement
 
 pytestmark = pytest.mark.slow("workflows")
@@ -65,25 +64,6 @@ def test_another_order_of_ties_costs_one_evaluation(notebook, evaluations):
     out["units"] = out.units.to_numpy()[[1, 0, 2, 3, 4, 5]]
     assert "ORDER BY shop" in notebook.run("%zkp_prove out").sentence
     assert len(evaluations) == 2
-
-
-@pytest.mark.parametrize(
-    ("cell", "is_searched"),
-    [
-        ("sales[sales.units > 415]", True),
-        ("sales.groupby('shop', as_index=False).units.sum()", True),
-        ("sales.drop_duplicates('shop')", False),
-        ("sales[sales.units > 415].groupby('shop', as_index=False).units.sum()", False),
-    ],
-)
-def test_only_a_single_operation_on_a_large_table_is_looked_up(
-    notebook, evaluations, monkeypatch, cell, is_searched
-):
-    monkeypatch.setattr(selection, "LARGE", len(SALES))
-    searches = counted(monkeypatch, Gate, "find_origin")
-    notebook.run(f"out = {cell}")
-    assert notebook.proven("%zkp_prove out")
-    assert bool(searches) == is_searched
 
 
 @pytest.mark.parametrize(

@@ -96,6 +96,7 @@ def test_an_array_that_a_function_changed_is_no_longer_its_column(notebook):
 def test_no_stand_in_swallows_keyword_arguments():
     allowed = {
         "_unproven",
+        "_unsupported_window",
         "as_argument_of",
         "passed_to",
     }  # opaque results, and calls that check for them

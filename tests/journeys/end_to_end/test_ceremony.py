@@ -127,7 +127,8 @@ def test_a_key_does_not_choose_its_makers(world: World) -> None:
     world.be("bo")
     key = base64.b64decode(world.receipt.file.verification_key or "")
     points = 22 + 128 * 11
-    for other in (key[:points], key.replace(b"Bo, Auditors", b"Eve, Auditor"), key[:-1] + b"\0"):
+    flipped = key[:-1] + bytes([key[-1] ^ 1])
+    for other in (key[:points], key.replace(b"Bo, Auditors", b"Eve, Auditor"), flipped):
         assert other != key
         verdict = verify(with_key(world.receipt, other))
         assert not verdict.valid

@@ -3,7 +3,7 @@
 import pandas as pd
 import pytest
 
-from tests.verification.trails.conftest import READ, check, kernel, staff, words_of
+from tests.verification.trails.conftest import READ, check, kernel, words_of
 
 
 def saved(signed, *cells, name="frame", **options):
@@ -35,9 +35,8 @@ def test_a_typed_list_is_found_behind_a_flag_of_another_frame(signed):
 
 @pytest.mark.slow("workflows")
 def test_a_sort_with_ties_leaves_the_order_open(signed):
-    cells = ["flagged = staff.assign(old=staff.age >= 30)", "frame = flagged[flagged.old == True]"]
-    saved(signed, *cells, 'frame.zkp.prove(zkp.sorted_by("old"))', 'frame.zkp.save_opening("frame")')
-    staff().query("age >= 30").assign(old=True).to_parquet("frame.parquet", index=False)
+    cells = ["flagged = staff.assign(old=staff.age >= 30)", "frame = flagged.sort_values('old')"]
+    saved(signed, *cells, 'frame.zkp.save_opening("frame")', 'frame.to_parquet("frame.parquet", index=False)')
     audit = check("frame.html", signed.editor, table="frame.parquet", opening="frame.opening")
     assert audit.course.relations.of(audit.course.frames[0].id).order[0].args, "The sort is in the trail."
     assert audit.first_line.endswith("No proof fixes the order of its rows.")
