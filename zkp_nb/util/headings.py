@@ -22,10 +22,10 @@ _PEOPLE: Final = (
     "person|personnel|pupil|respondent|staff|student|user|voter|worker"
 )
 _GROUPS: Final = (
-    "agency|airline|airport|area|authority|band|borough|branch|carrier|category|city|class|clinic|company|country|"
-    "county|department|dept|desk|district|division|fips|grade|group|hospital|industry|item|job|level|location|"
-    "municipality|nation|occupation|office|product|province|region|role|school|sector|site|state|station|store|"
-    "team|title|town|type|unit|ward"
+    "agency|airline|airport|area|authority|band|borough|branch|brand|carrier|category|city|class|clinic|company|"
+    "country|county|department|dept|desk|district|division|fips|grade|group|hospital|industry|item|job|level|"
+    "location|manufacturer|municipality|nation|occupation|office|product|province|region|role|school|sector|site|"
+    "state|station|store|team|title|town|type|unit|ward"
 )
 _CODES: Final = "id|no|nr|num|number|code|key|ref|reference|name"
 _PATTERNS: Final = {
