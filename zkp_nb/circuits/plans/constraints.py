@@ -240,13 +240,18 @@ def shuffle_columns(constraints: Iterable[Constraint]) -> set[Wire]:
 
 def weighed_columns(constraints: Collection[Constraint]) -> set[Wire]:
     """Returns the columns that must be in a table, since their weights are known before the proof begins."""
-    ordered = (balance for balance in constraints if isinstance(balance, Balance) and balance.is_ordered)
+    ordered = filter(_is_ordered, constraints)
     return shuffle_columns(constraints).union(*map(wires_of, ordered))
 
 
-def reads_positions(constraints: Iterable[Constraint]) -> bool:
+def reads_positions(constraints: Collection[Constraint]) -> bool:
     """Whether any depends on where a row is."""
-    return any(wire.part in ("index", "first") for constraint in constraints for wire in wires_of(constraint))
+    wires = (wire for constraint in constraints for wire in wires_of(constraint))
+    return any(map(_is_ordered, constraints)) or any(wire.part in ("index", "first") for wire in wires)
+
+
+def _is_ordered(constraint: Constraint) -> bool:
+    return isinstance(constraint, Balance) and constraint.is_ordered
 
 
 def rows_of(constraint: Constraint) -> int:

@@ -25,6 +25,7 @@ from zkp_nb.formats.cells.columns import Part
 from zkp_nb.formats.cells.encoding import FIELD_MODULUS, ints_to_field_bytes
 from zkp_nb.formats.plan.expressions import call
 from zkp_nb.formats.plan.operators import Filter
+from zkp_nb.proving.row_local import has_row_local_witness
 from zkp_nb.proving.statements.plans import statement as prover
 from zkp_nb.srs import MAX_SMALL_ROWS
 from zkp_nb.table import Table
@@ -210,6 +211,19 @@ def test_a_large_table_that_loses_at_most_a_fifth_of_its_rows_needs_no_helper(ro
     claim, records = stated(plan, source, committed(frame[frame.k][["x"]].reset_index(drop=True), "result"))
     (program,) = claim.programs(records)
     assert len(program.helpers) == helpers
+
+
+def test_its_witness_is_not_computed_in_ranges_of_rows(monkeypatch):
+    """A Dask worker that has only some rows cannot count the dead rows before them."""
+    monkeypatch.setattr(prover, "inline_layout", lambda _: None)  # as for a very large table
+    rows = np.arange(MAX_SMALL_ROWS + 1)
+    frame = pd.DataFrame({"k": rows % 9 > 0, "x": rows})
+    plan = select(ordered(Filter(input=T, predicate=K), P), X)
+    source = replace(committed(frame, "t"), newest_format=LEAN_FORMAT)
+    claim, records = stated(plan, source, committed(frame[frame.k][["x"]].reset_index(drop=True), "result"))
+    (program,) = claim.programs(records)
+    assert "order" in [column.label for column in program.aux]
+    assert not has_row_local_witness(claim, records)
 
 
 @pytest.mark.slow("circuits")
