@@ -11,6 +11,7 @@ A value from the data stays private on any suspicion. One that the author wrote 
 
 from __future__ import annotations
 
+import math
 import re
 from enum import IntEnum
 from functools import cached_property
@@ -84,8 +85,11 @@ class Identifiers:
         is_even = sizes.max() <= 3 * np.median(sizes)
         if not profile.is_text:  # Amounts are long numbers too.
             return _is_serial(profile) or (is_even and self._is_panel(profile))
-        if profile.count >= FEW_ROWS:
-            return bool(is_even or np.median(sizes) < FEW_ROWS)
+        is_varied = profile.count >= FEW_ROWS
+        if is_varied and np.median(sizes) < FEW_ROWS:
+            return True
+        if is_varied and (is_role(name) or not _combines_few_words(profile)):
+            return bool(is_even)
         return bool(is_even and self._is_entity(profile))
 
     def count_values(self, name: str) -> int:
@@ -197,6 +201,18 @@ def _is_personal(text: str) -> bool:
         return True
     words = [word for word in text.split() if word not in _PARTICLES]
     return 2 <= len(words) <= 5 and all(word[0].isupper() for word in words)
+
+
+def _combines_few_words(profile: Profile) -> bool:
+    """Whether the texts are all the combinations of a few words, such as five sizes of eight packages.
+
+    The names of real people never are, even where most have one of three surnames.
+    """
+    phrases = [text.split() for text in profile.texts]
+    if len(set(map(len, phrases))) > 1:
+        return False
+    choices = [len(set(words)) for words in zip(*phrases, strict=True)]
+    return math.prod(choices) == profile.count and 2 * sum(choices) <= profile.count
 
 
 def _is_serial(profile: Profile) -> bool:
