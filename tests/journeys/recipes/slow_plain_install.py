@@ -12,8 +12,10 @@ from tests.stories.methods.manual_helpers import run_pay_gap
 
 NEED_EXTRAS = r"""
     server\..* proving\.distributed.* table\.sources\.(delta|iceberg.*) integrations\.(pytest_plugin|run_events)
-    notebook\.(magics|marks\.magics|serverextension) views\.graphwidget frontends\.(linear|stats)models\.(api|formulas)
-    methods\.running\.drawings\.(artists|watching)"""
+    notebook\.(magics|serverextension) views\.graphwidget frontends\.(linear|stats)models\.(api|formulas)
+    signing\.(file|signing)_pages stories\.questions\.page
+    stories\.in_notebook\.marks\.(author_output|magics|saved_marks|stand_ins|(text|widget)_dialog)
+    stories\.methods\.running\.drawings\.(appearances|artist_looks|artists|watching)"""
 
 IMPORT_OTHERS = """
 import importlib, pathlib, re, sys, zkp_nb

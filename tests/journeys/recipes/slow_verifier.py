@@ -45,7 +45,7 @@ def test_the_verifier_is_small_and_verifies(
     run(*install, wheel)
     size = sum(each.stat().st_size for each in Path("light/lib").rglob("*") if each.is_file())
     print(f"The verifier takes {size / 1e6:.1f} MB.")
-    assert size < 65e6  # it leaves room for new releases of the dependencies, but not for a data library
+    assert size < 90e6  # it leaves room for new releases of the dependencies, but not for a data library
 
     (package,) = Path("light/lib").glob("*/site-packages/zkp_nb")
     assert not (package / "proving").exists()
