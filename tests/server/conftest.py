@@ -120,11 +120,14 @@ def one_openapi_document() -> Iterator[None]:
         yield
 
 
-@pytest.fixture(autouse=True)
-def _clean_environment(monkeypatch: pytest.MonkeyPatch) -> None:
-    for name in list(os.environ):
-        if name.startswith(("ZKP_LEDGER_", "ZKP_CONFIG")) or name in NAMED:
-            monkeypatch.delenv(name)
+@pytest.fixture(scope="module", autouse=True)
+def _clean_environment() -> Iterator[None]:
+    """Removes the caller's settings before a module's fixtures set their own."""
+    with pytest.MonkeyPatch.context() as patch:
+        for name in list(os.environ):
+            if name.startswith(("ZKP_LEDGER_", "ZKP_CONFIG")) or name in NAMED:
+                patch.delenv(name)
+        yield
 
 
 @pytest.fixture
