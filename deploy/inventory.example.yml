@@ -8,7 +8,7 @@ ledger:
     ansible_host: "{{ address }}"
     ansible_user: root
     public_name: ledger.example.org   # by which clients reach all three
-    package: dist/zkp_nb-0.6.0-cp315-abi3-linux_x86_64.whl   # of the nodes: a wheel here, or what pip is to install
+    package: dist/zkp_nb-0.7.0-cp315-abi3-linux_x86_64.whl   # of the nodes: a wheel here, or what pip is to install
     # s3_endpoint: https://s3.example.org   # backups; s3_access_key and s3_secret_key belong into the vault
     # s3_bucket: ledger                     # must be there
     # backup_passphrase, also in the vault, encrypts them

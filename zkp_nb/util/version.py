@@ -13,7 +13,7 @@ _VERIFIER_EXTRAS: Final = {"sqlglot": "query", "py_ecc": "reference"}
 
 def package_version() -> str:
     """The version of this code. The metadata of an editable install keep the one that was first installed."""
-    return "0.6.0"
+    return "0.7.0"
 
 
 def install_advice(module: str | None) -> str:

@@ -13,7 +13,7 @@ inputs:
     default: ""
   package:
     description: What pip installs, as a requirement or the path of a wheel.
-    default: zkp-nb-verifier[query]==0.6.0
+    default: zkp-nb-verifier[query]==0.7.0
 
 runs:
   using: composite
