@@ -73,6 +73,7 @@ t.assign(y=t.d + pd.offsets.MonthEnd(0), z=t.d + pd.offsets.MonthEnd(1), e=t.d -
 t.assign(y=t.k.apply(lambda v: 1 if type(v) == str else 0), z=t.x.apply(lambda v: 1 if v is not None else 0))
 t.assign(y=t[["id", "g"]].astype(str).agg("-".join, axis=1), z=t.apply(lambda r: "{}/{b}".format(r.n, b=r.g), axis=1))
 t.dropna().apply(lambda r: re.search(r"(\w) ", r.s).group(1) if re.match(" ?[A-Z][a-z]+ ", r.s) else "-", axis=1)
+t.dropna().apply(lambda r: 1 if re.prefixmatch("[A-Z]", r.s) else 0, axis=1)
 t.groupby("g").agg({"k": pd.Series.nunique})
 pd.DataFrame([t.n, t.g]).T
 pd.DataFrame(np.c_[t.n, t.g])
