@@ -21,7 +21,7 @@ from tests.soundness.search.weakening import weakenings
 from tests.soundness.search_helpers import assert_no_forgery
 from zkp_nb.circuits.partitions import parts
 from zkp_nb.circuits.plans.circuit import Space
-from zkp_nb.circuits.plans.constraints import Compiler
+from zkp_nb.circuits.plans.constraint_compiler import Compiler
 from zkp_nb.circuits.plans.floats import gadgets, units
 
 

@@ -14,13 +14,8 @@ from zkp_nb.circuits.partitions.columns import ROUND_FLOATS, Computed, Partition
 from zkp_nb.circuits.partitions.splitting import EXTREMES
 from zkp_nb.circuits.plans.circuit import USUAL, WIDTHS, Circuit, Subject, Suitable
 from zkp_nb.circuits.plans.column_types import ColumnTypes
-from zkp_nb.circuits.plans.constraints import (
-    Balance,
-    Compiler,
-    Side,
-    rows_of,
-    wires_of,
-)
+from zkp_nb.circuits.plans.constraint_compiler import Compiler
+from zkp_nb.circuits.plans.constraints import Balance, Side, rows_of, wires_of
 from zkp_nb.circuits.plans.floats.gadgets import range_check
 from zkp_nb.circuits.plans.floats.leeway import leeway_of
 from zkp_nb.circuits.plans.integers import Places

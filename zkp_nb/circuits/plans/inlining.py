@@ -12,7 +12,8 @@ from typing import TypeAlias, override
 
 from zkp_nb.circuits.plans import integers
 from zkp_nb.circuits.plans.circuit import Circuit
-from zkp_nb.circuits.plans.constraints import Compiler, plain_wires, weighed_columns, wires_of
+from zkp_nb.circuits.plans.constraint_compiler import Compiler
+from zkp_nb.circuits.plans.constraints import plain_wires, weighed_columns, wires_of
 from zkp_nb.circuits.plans.integers import Integers
 from zkp_nb.circuits.plans.terms import Wire
 from zkp_nb.circuits.programs.builder import Builder

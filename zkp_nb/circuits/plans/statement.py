@@ -24,13 +24,8 @@ from zkp_nb.circuits.conjunctions import MAX_CLAIMS
 from zkp_nb.circuits.decimals import ROUNDING_REACH, reach_text
 from zkp_nb.circuits.freedom import Bound, Cause, Freedom, half_unit
 from zkp_nb.circuits.plans.circuit import LEAN, LEAN_FORMAT, WIDTHS, Circuit, Repetition, Scans, Version
-from zkp_nb.circuits.plans.constraints import (
-    Compiler,
-    Constraint,
-    plain_wires,
-    rows_of,
-    wires_of,
-)
+from zkp_nb.circuits.plans.constraint_compiler import Compiler
+from zkp_nb.circuits.plans.constraints import Constraint, plain_wires, rows_of, wires_of
 from zkp_nb.circuits.plans.floats.filling import FILLING_FUNCTIONS
 from zkp_nb.circuits.plans.floats.leeway import FillGap, FloatTerms, cast_notes, leeway_of
 from zkp_nb.circuits.plans.freedoms import (

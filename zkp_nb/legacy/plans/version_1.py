@@ -8,7 +8,8 @@ from functools import partial
 from typing import Final
 
 from zkp_nb.circuits.plans.circuit import SMALL, Circuit
-from zkp_nb.circuits.plans.constraints import Balance, Compiler, Constraint, Nonnegative, Zero, rows_of
+from zkp_nb.circuits.plans.constraint_compiler import Compiler
+from zkp_nb.circuits.plans.constraints import Balance, Constraint, Nonnegative, Zero, rows_of
 from zkp_nb.circuits.programs.builder import Builder
 from zkp_nb.circuits.programs.packing import Task
 from zkp_nb.circuits.wording import listed

@@ -15,7 +15,7 @@ from tests.circuits.statements.plans.shortcut_forgeries_helpers import prove_reg
 from tests.circuits.statements.plans.shortcuts_helpers import stated
 from tests.circuits.statements.plans.shuffles_helpers import FIRST_TWO, ROWS, SHUFFLE, stratified
 from zkp_nb import _core
-from zkp_nb.circuits.plans import constraints, shuffles
+from zkp_nb.circuits.plans import constraint_compiler, constraints, shuffles
 from zkp_nb.circuits.plans.shuffle_sums import SUMMED_SHUFFLES_FORMAT, shuffle_sums
 from zkp_nb.circuits.programs import positional
 from zkp_nb.circuits.statement import parse
@@ -76,7 +76,7 @@ def test_the_sum_of_forged_places_is_not_the_verifiers(monkeypatch):
         programs.append(true.sums)
         return true._replace(sums=(weighted_sum(places, true.weights),))
 
-    monkeypatch.setattr(constraints, "shuffle_sums", forged_sums)
+    monkeypatch.setattr(constraint_compiler, "shuffle_sums", forged_sums)
     key, context, statement, claims = proven(plan, forger, monkeypatch)
     verify_all(key, context, statement, claims, verifier="both")
     (true_sum,) = programs[-1]

@@ -16,7 +16,7 @@ from tests.circuits.statements.plans.lean.helpers import POSITIVE, assert_both_r
 from tests.circuits.statements.plans.shortcut_forgeries_helpers import prove_regardless
 from tests.circuits.statements.plans.shortcuts_helpers import stated
 from zkp_nb import _core
-from zkp_nb.circuits.plans import constraints, ordered_balances, statement
+from zkp_nb.circuits.plans import constraint_compiler, ordered_balances, statement
 from zkp_nb.circuits.plans.circuit import LEAN_FORMAT
 from zkp_nb.circuits.plans.constraints import Balance
 from zkp_nb.circuits.plans.inlining import WitnessLayout
@@ -44,7 +44,7 @@ def for_any_size(monkeypatch):
 
 @pytest.fixture
 def known_weights(for_any_size, monkeypatch):
-    monkeypatch.setattr(constraints, "base_of_weights", lambda _: KNOWN_RHO)
+    monkeypatch.setattr(constraint_compiler, "base_of_weights", lambda _: KNOWN_RHO)
 
 
 def is_ordered(circuit):
@@ -133,10 +133,10 @@ FORGED_CORRECTIONS = {
 @pytest.mark.parametrize("rule", FORGED_CORRECTIONS)
 def test_each_rule_stops_a_column_that_is_fitted_to_the_weights(rule, is_dropped, known_weights, monkeypatch):
     source, rows, cells = FORGED_CORRECTIONS[rule]
-    monkeypatch.setattr(constraints, "powers_by_dead_rows", lambda *_: ints_to_field_bytes(cells))
+    monkeypatch.setattr(constraint_compiler, "powers_by_dead_rows", lambda *_: ints_to_field_bytes(cells))
     forger = forge(POSITIVE, source, table(x=rows))
     if is_dropped:
-        monkeypatch.setattr(constraints.Builder, rule, lambda *_: None)
+        monkeypatch.setattr(constraint_compiler.Builder, rule, lambda *_: None)
         verify_all(*proven(POSITIVE, forger, monkeypatch), verifier="both")
     else:
         prove_anyway(monkeypatch)
@@ -158,7 +158,7 @@ def test_a_prover_who_fits_the_output_to_known_weights_changes_them(are_hashed, 
         prove_anyway(monkeypatch)
         assert_both_reject(proven(POSITIVE, forger, monkeypatch))
     else:
-        monkeypatch.setattr(constraints, "base_of_weights", lambda _: rho)
+        monkeypatch.setattr(constraint_compiler, "base_of_weights", lambda _: rho)
         verify_all(*proven(POSITIVE, forger, monkeypatch), verifier="both")
 
 
@@ -170,7 +170,7 @@ def record_bases(monkeypatch):
         bases.add(divide(1, inverse))
         return ordered_balances.powers_by_dead_rows(inverse, is_dead)
 
-    monkeypatch.setattr(constraints, "powers_by_dead_rows", powers)
+    monkeypatch.setattr(constraint_compiler, "powers_by_dead_rows", powers)
     return bases
 
 
