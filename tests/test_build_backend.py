@@ -33,6 +33,7 @@ def backend(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> dict[str, Any]:
     return runpy.run_path("extension/build_backend.py")
 
 
+@pytest.mark.slow("workflows")
 @pytest.mark.skipif(shutil.which("cargo") is None, reason="there is no Rust on this machine")
 def test_the_extension_can_be_left_out(backend: dict[str, Any], monkeypatch: pytest.MonkeyPatch) -> None:
     assert any("jupyter-builder" in each for each in backend["get_requires_for_build_wheel"]())

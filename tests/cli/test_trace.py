@@ -167,6 +167,7 @@ def test_a_proof_of_something_else_links_nothing(said: Said, receipts: Path) -> 
     assert "adults.zkp does not verify, and links nothing: " in out
 
 
+@pytest.mark.slow("workflows")
 def test_different_tables_of_one_name(said: Said, receipts: Path, tmp_path: Path) -> None:
     """Another project calls 3 rows `adults`, too."""
     project = zkp.Project(tmp_path / "other")

@@ -102,6 +102,7 @@ def test_only_an_array_of_json_becomes_a_tuple():
         Tree(rows=[[1]])
 
 
+@pytest.mark.slow("workflows", one_in=3)
 @pytest.mark.parametrize("text", ["", "[{:,", '"', "\\", '\\"[', '",['])
 def test_the_weight_is_that_of_the_marks_outside_strings(text):
     def document(commas):

@@ -28,6 +28,7 @@ def _no_table_of_results(monkeypatch):
     monkeypatch.setattr("zkp_nb.frontends.pandas.cols.MAX_TABULATED", 0)
 
 
+@pytest.mark.slow("workflows", one_in=3)
 @pytest.mark.parametrize(
     "code",
     [

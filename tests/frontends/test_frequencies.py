@@ -84,7 +84,7 @@ def followed(code):
     return Followed(code, {name: frame for name, frame in FRAMES.items() if name in code})
 
 
-@pytest.mark.slow("workflows", one_in=8)
+@pytest.mark.slow("workflows", one_in=24)
 @pytest.mark.parametrize("code", CASES)
 def test_every_column_fits(code):
     assert followed(code).fit().unproven == {}

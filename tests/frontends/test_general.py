@@ -128,7 +128,7 @@ def test_it_gives_what_pandas_gives(code):
     assert (general.mismatch(DUMMY), general.mismatch(REAL)) == (None, None)
 
 
-@pytest.mark.slow("workflows", one_in=8)
+@pytest.mark.slow("workflows", one_in=24)
 @cases(Path(__file__).with_name("idioms.txt").read_text())
 def test_idioms_of_reports_hold_with_other_nulls_and_ties(code):
     other = FRAMES["t"].assign(

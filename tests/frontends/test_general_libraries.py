@@ -109,7 +109,7 @@ def test_right_on_any_data(code):
     assert general.mismatch(AWKWARD) is None
 
 
-@pytest.mark.slow("workflows", one_in=4)
+@pytest.mark.slow("workflows", one_in=12)
 @pytest.mark.parametrize("code", CONDITIONAL, ids=range(len(CONDITIONAL)))
 def test_right_where_its_condition_holds(code):
     general = General(PREAMBLE + code, DUMMY)

@@ -48,6 +48,7 @@ def test_pandas(name):
     assert Followed(IMPORTS + PANDAS[name], {"t": generated()}).fit(partial=True).unproven == {}
 
 
+@pytest.mark.slow("workflows", one_in=3)
 @pytest.mark.parametrize("name", POLARS)
 def test_polars(name):
     assert (

@@ -77,13 +77,14 @@ e = make_column_transformer((make_pipeline(TargetEncoder(cv=KFold(3)), StandardS
 """
 
 
-@pytest.mark.slow("differential", one_in=12)
+@pytest.mark.slow("differential", one_in=36)
 @pytest.mark.parametrize("seed", range(3))
 @pytest.mark.parametrize("code", CASES.strip().split("\n"))
 def test_the_plan_gives_the_real_values(code, seed):
     assert not Followed(IMPORTS + code, frames(seed)).fit(partial=True).unproven
 
 
+@pytest.mark.slow("workflows", one_in=3)
 @pytest.mark.parametrize(
     "values",
     ["np.sin(t.n)", "t.n.ewm(span=5).mean()", 't.rolling("3h", on="at").n.mean()'],

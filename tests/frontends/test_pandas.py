@@ -13,7 +13,7 @@ def operators(code):
     return [each.op for each in operators_of(Followed(code, FRAMES).fit().planned.plan)]
 
 
-@pytest.mark.slow("workflows", one_in=8)
+@pytest.mark.slow("workflows", one_in=24)
 @pytest.mark.parametrize("code", [*filter(None, EXACT.splitlines()), *LOOPS])
 def test_every_column_fits(code):
     assert Followed(code, FRAMES).fit().unproven == {}

@@ -202,6 +202,7 @@ def test_transformers_refuse_other_parameters_and_have_the_real_defaults(walk):
                 assert is_same(cls.defaults[name], parameter.default) or parameter.default == "deprecated"
 
 
+@pytest.mark.slow("workflows")
 def test_required_arguments_have_the_real_order(walk):
     misplaced = set()
     for binding, real in walk:

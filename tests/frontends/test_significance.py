@@ -27,6 +27,7 @@ def follow(call, fields="r.statistic, r.pvalue"):
     return Followed(f"{setup}\nr = stats.{call}\npd.DataFrame([[{fields}]])", {"t": SURVEY})
 
 
+@pytest.mark.slow("circuits", one_in=15)
 @pytest.mark.parametrize(
     "call",
     [

@@ -141,6 +141,7 @@ def test_other_models_leave_their_column_unproven():
     assert "`KNeighborsRegressor`" in Followed(PREAMBLE + code, FRAMES).fit(partial=True).unproven["h"]
 
 
+@pytest.mark.slow("workflows", one_in=2)
 @pytest.mark.parametrize(
     "code",
     [

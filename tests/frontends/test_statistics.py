@@ -31,6 +31,7 @@ def test_correlations_of_large_and_fine_values():
             found.fit(wrong)
 
 
+@pytest.mark.slow("workflows", one_in=3)
 @pytest.mark.parametrize(
     "code",
     [
@@ -63,6 +64,7 @@ KEPT = [
 ]
 
 
+@pytest.mark.slow("workflows", one_in=3)
 @pytest.mark.parametrize("code", KEPT, ids=range(len(KEPT)))
 def test_statistics_in_arrays_and_dictionaries(code):
     found = Followed(code, FRAMES)

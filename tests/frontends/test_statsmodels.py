@@ -35,7 +35,7 @@ def assert_exact(followed, result=None):
     assert max(leeway_of(circuit).tolerances.values(), default=-9) <= -9
 
 
-@pytest.mark.slow("circuits", one_in=12)
+@pytest.mark.slow("circuits", one_in=24)
 @pytest.mark.parametrize(
     "options", ["", *(f"cov_type='HC{n}'" for n in range(4)), CLUSTERED, f"{CLUSTERED}, use_t=True"]
 )

@@ -57,7 +57,7 @@ def _no_table_of_results(monkeypatch):
     monkeypatch.setattr("zkp_nb.frontends.pandas.cols.MAX_TABULATED", 0)
 
 
-@pytest.mark.slow("workflows", one_in=4)
+@pytest.mark.slow("workflows", one_in=8)
 @pytest.mark.parametrize("columns", PANDAS, ids=range(len(PANDAS)))
 def test_pandas(columns):
     assert (
@@ -66,12 +66,14 @@ def test_pandas(columns):
     )
 
 
+@pytest.mark.slow("workflows", one_in=2)
 @pytest.mark.parametrize("columns", POLARS, ids=range(len(POLARS)))
 def test_polars(columns):
     code = f"t.select('n', *(it.alias(f'c{{at}}') for at, it in enumerate([{columns}])))"
     assert fit(code, pl.from_pandas(FRAME)).unproven == {}
 
 
+@pytest.mark.slow("workflows")
 def test_dates_are_printed_without_a_clock():
     frame = pd.DataFrame({"d": [date(2020, 1, 2), date(1999, 12, 31)]})
     assert (

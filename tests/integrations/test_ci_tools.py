@@ -29,6 +29,7 @@ def receipts(pipeline, here):
     Path("policy.toml").write_text(LENIENT)
 
 
+@pytest.mark.slow("workflows", one_in=2)
 @pytest.mark.parametrize(
     ("policy", "code", "outcome", "title"),
     [

@@ -153,6 +153,7 @@ def test_names_stay_text_in_a_card_and_in_file_names() -> None:
     assert [each.name for each in Path("receipts").iterdir()] == ["0001-b-x-b.zkp"]
 
 
+@pytest.mark.slow("workflows")
 def test_a_frame_stands_for_the_receipts_of_its_lineage() -> None:
     loans = pd.DataFrame({"age": [17, 40, 65]})
     adults, minors = loans[1:], loans[:1]

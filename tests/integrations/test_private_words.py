@@ -70,6 +70,7 @@ def track(notebook, loans, monkeypatch, publish):
     return notebook.run("mixed")
 
 
+@pytest.mark.slow("workflows", one_in=2)
 @pytest.mark.parametrize(("publish", "chosen"), [([], set()), (["code"], {IN_ASSERTED_STEP})])
 def test_exports_have_only_what_the_user_chose(
     notebook, loans, mlflow, monkeypatch, tmp_path, publish, chosen

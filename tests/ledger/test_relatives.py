@@ -76,6 +76,7 @@ def get(team, path, subject=None, **claims):
     return httpx.get(f"{team.url}{path}", headers=headers, trust_env=False)
 
 
+@pytest.mark.slow("workflows")
 def test_a_teammate_learns_what_came_from_a_source_and_from_a_column(asker):
     descendants = {table.name: table for table in asker.relatives("staff", "descendants")}
     assert descendants.keys() == {"paid", "ages", "doubled"}
@@ -92,6 +93,7 @@ def test_a_teammate_learns_what_came_from_a_source_and_from_a_column(asker):
         asker.relatives("staff", "descendants", "wage")
 
 
+@pytest.mark.slow("workflows")
 def test_the_terminal_and_the_api_give_the_same(team, asker, monkeypatch, capsys):
     monkeypatch.setenv("ZKP_NB_SERVER", team.url)
     monkeypatch.setenv("ZKP_NB_TOKEN", token_of("eve"))
@@ -142,6 +144,7 @@ def test_another_namespace_is_told_nothing(team, asker):
     assert get(team, f"/namespaces/default{path}", "sam", **stranger).status_code == 403
 
 
+@pytest.mark.slow("workflows", one_in=3)
 @pytest.mark.parametrize("lie", ["unrelated table", "missing step", "delivery", "grade"])
 def test_a_server_cannot_add_to_an_answer(asker, monkeypatch, lie):
     (unrelated,) = asker.relatives("other", "descendants")
@@ -225,6 +228,7 @@ def test_a_name_means_the_newest_version_of_one_chain(last_cell, is_a_version, t
                 project.ancestors("history")
 
 
+@pytest.mark.slow("workflows")
 def test_a_daily_append_is_one_step(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     rows = staff().dropna().reset_index(drop=True)

@@ -71,6 +71,7 @@ def test_the_html_is_safe_and_can_be_read_aloud(shown: dict[str, dict[str, Any]]
         assert not [name for name, _ in page.attributes if name.startswith("on")]
 
 
+@pytest.mark.slow("workflows", one_in=3)
 @pytest.mark.parametrize(
     ("what", "status"),
     [("dataset", "committed"), ("proven", "proven"), ("asserted", "asserted"), ("refused", "refused")],

@@ -20,6 +20,7 @@ def script_of(notebook, *cells):
     return [*filter(None, notebook.run("write_cells('job')").read_text().splitlines()[1:])]
 
 
+@pytest.mark.slow("workflows", one_in=3)
 @pytest.mark.parametrize(
     ("cells", "lines"),
     [

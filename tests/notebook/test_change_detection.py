@@ -150,6 +150,7 @@ def test_what_a_numpy_array_writes_is_looked_for() -> None:
     assert not held.same(frame, exposed_arrays({"part": array[1:]}))
 
 
+@pytest.mark.slow("workflows", one_in=3)
 @pytest.mark.parametrize(
     ("make", "edit"),
     [
@@ -186,6 +187,7 @@ def test_tracking_sees_an_edit_in_place(
     notebook.run("%zkp_track off")
 
 
+@pytest.mark.slow("workflows", one_in=2)
 @pytest.mark.parametrize("edit", ["out.index = out.index[::-1]", "unseen(out)"])
 def test_an_edited_frame_never_gets_its_old_receipt(notebook: Notebook, edit: str) -> None:
     def unseen(frame: pd.DataFrame) -> None:
@@ -230,6 +232,7 @@ def test_the_first_write_to_memory_is_seen_and_later_cells_hash_nothing(
     assert not hashed
 
 
+@pytest.mark.slow("workflows")
 def test_frames_that_nobody_wrote_to_are_not_read_again(
     notebook: Notebook, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -138,6 +138,7 @@ def test_an_unsupported_loop_does_not_blame_the_data(notebook):
     assert "compare columns" in reason.rewrite
 
 
+@pytest.mark.slow("workflows")
 def test_a_step_that_needs_the_labels_is_proven_from_the_source(notebook):
     start(notebook, "paid = staff.dropna()", "older = paid[paid.age > 25]", "out = older.reset_index()")
     assert origin(notebook, "out").exact

@@ -23,6 +23,7 @@ def mid(notebook):
     return notebook.run("%zkp_prove mid")
 
 
+@pytest.mark.slow("workflows")
 def test_the_other_columns_are_proven(mid):
     assert (mid.status, mid.exact) == ("proven", False)
     assert "nothing is proven about odd" in mid.sentence
@@ -89,6 +90,7 @@ def test_weak_and_asserted_steps_say_why(notebook, mid):
     assert "scramble(src)" in entry.reason
 
 
+@pytest.mark.slow("workflows", one_in=3)
 @pytest.mark.parametrize(
     "code",
     [

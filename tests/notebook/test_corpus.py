@@ -29,6 +29,7 @@ def cases():
             yield pytest.param(setup, cell, id=f"{path.stem}-{zlib.crc32(cell.encode()):08x}")
 
 
+@pytest.mark.slow("workflows", one_in=120)
 @pytest.mark.filterwarnings("ignore:`cut` is deprecated:DeprecationWarning")
 @pytest.mark.parametrize(("setup", "cell"), [*cases()])
 def test_a_cell_is_proven_exactly(notebook, setup, cell):

@@ -94,6 +94,7 @@ def test_a_private_cell_is_not_published(people, source, case):
     assert not re.search(r"(?<![\d.w])(0\.)?1[678](?!\d)|64,?687|0\.44[45]|44\.5", shown), public
 
 
+@pytest.mark.slow("workflows", one_in=12)
 @pytest.mark.parametrize(("code", "argument"), PUBLIC.values(), ids=PUBLIC)
 def test_written_arguments_and_defaults_are_listed(people, code, argument):
     # A constant from outside the code makes the gate look at every argument of the step.

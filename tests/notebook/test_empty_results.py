@@ -40,6 +40,7 @@ def test_code_that_leaves_no_row(shop, code):
     assert sentence.endswith("`out` has no rows.")
 
 
+@pytest.mark.slow("workflows", one_in=3)
 @pytest.mark.parametrize(
     ("frame", "true", "false"),
     [
@@ -100,6 +101,7 @@ def test_each_question_has_its_own_answer(shop, is_tracked):
         assert test in sentence
 
 
+@pytest.mark.slow("workflows", one_in=3)
 @pytest.mark.parametrize("tracking", ["pass", "%zkp_track on --log-all"])
 @pytest.mark.parametrize("assignment", ["", "out = "])
 def test_two_tables_with_equal_rows_keep_their_names(notebook, assignment, tracking):

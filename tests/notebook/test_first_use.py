@@ -23,6 +23,7 @@ def tracked(notebook):
     notebook.run("%zkp_track off")
 
 
+@pytest.mark.slow("workflows", one_in=3)
 @pytest.mark.parametrize(
     "cells",
     [

@@ -57,6 +57,7 @@ def test_nodes_say_where_they_came_from(followed: Notebook) -> None:
     assert [name for name, _ in nodes["base"].columns] == ["x", "y"]
 
 
+@pytest.mark.slow("workflows")
 def test_a_frames_graph_is_what_it_came_from_and_what_came_from_it(followed: Notebook) -> None:
     view = followed.run("small.zkp.graph()")
     assert set(_by_name(view.read().nodes)) == {"base", "small", "tiny"}

@@ -34,6 +34,7 @@ def test_a_timed_filter_is_exact(committed, cell):
     assert "age < 30" in committed.run("str(receipt)")
 
 
+@pytest.mark.slow("workflows")
 def test_a_timed_cell_is_tracked_up_to_its_error(committed):
     committed.run("%zkp_track on")
     with pytest.raises(ZeroDivisionError):

@@ -121,6 +121,7 @@ NAMING = [
 PEOPLE = STAFF.rename(columns={"number": "employee_id"}).assign(name=[f"Person {row}" for row in range(120)])
 
 
+@pytest.mark.slow("workflows", one_in=3)
 @pytest.mark.parametrize(("cell", "finding"), NAMING)
 def test_a_step_that_names_people_needs_consent(notebook, cell, finding):
     notebook.set(people=PEOPLE.copy())

@@ -29,7 +29,6 @@ def follow_advice(page, start):
     assert page.state()["problem"] is None
 
 
-@pytest.mark.standard
 def test_a_card_on_screen_follows_a_correction(page):
     begin(page, filter=FILTER, select=SELECT)
     card = page.show_card("train")

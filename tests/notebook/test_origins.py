@@ -133,6 +133,7 @@ UNKNOWN = {
 }
 
 
+@pytest.mark.slow("workflows", one_in=3)
 @pytest.mark.parametrize("way", UNKNOWN)
 def test_a_frame_of_unknown_origin_is_no_source(tracked, files, way):
     cells, cause = UNKNOWN[way]
@@ -258,6 +259,7 @@ def test_a_change_of_folder_keeps_the_project(tracked, monkeypatch):
     assert not os.listdir()
 
 
+@pytest.mark.slow("workflows")
 def test_a_function_that_reads_runs_without_this_package(tracked, files):
     tracked("def load(path):\n    return pd.read_csv(path).head(7)")
     Path("sent").write_bytes(cloudpickle.dumps(files.run("load"), pickle.HIGHEST_PROTOCOL))

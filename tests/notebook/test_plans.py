@@ -68,6 +68,7 @@ def test_a_cell_value_in_the_text_of_a_query_stays_private(shop):
     assert b"Lindqvist" not in receipt.to_bytes()
 
 
+@pytest.mark.slow("workflows", one_in=3)
 @pytest.mark.parametrize(
     ("query", "is_exact"),
     [

@@ -66,6 +66,7 @@ def test_dates_in_another_type_and_row_numbers_continue_the_trail(
     assert "new source" not in capsys.readouterr().err
 
 
+@pytest.mark.slow("workflows", one_in=3)
 @pytest.mark.parametrize(
     "commit", ["", "%zkp_commit again", "%zkp_track on\n%zkp_track wait\n%zkp_track off"]
 )
@@ -109,6 +110,7 @@ again = pd.read_csv("clean.csv")
 """
 
 
+@pytest.mark.slow("workflows")
 def test_floats_that_lost_their_last_digit_continue_the_trail(notebook):
     notebook.run("import pandas as pd" + RATIOS)
     assert not notebook.run("again.ratio.equals(clean.ratio)")

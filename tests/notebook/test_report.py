@@ -211,6 +211,7 @@ def test_a_report_tells_nothing_of_other_work_in_the_project(notebook: Notebook,
         assert "salaries" not in written.path.read_text("utf-8")
 
 
+@pytest.mark.slow("workflows")
 def test_a_report_is_about_the_final_state(notebook: Notebook, loans: pd.DataFrame) -> None:
     def reported(line: str) -> list[str]:
         return sorted(table.name for table in notebook.run(line).audit.trace.tables)

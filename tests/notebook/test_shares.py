@@ -50,7 +50,7 @@ SHARES = {
 }  # fmt: skip
 
 
-@pytest.mark.slow("workflows", one_in=3)
+@pytest.mark.slow("workflows", one_in=9)
 @pytest.mark.parametrize("code", SHARES)
 def test_the_same_code_gives_the_same_steps_on_more_rows(stated, code):
     few, many = stated(code, 30), stated(code, 47)

@@ -288,6 +288,7 @@ def test_what_a_cell_was_made_from() -> None:
     assert read_cell("not python at all") == {}
 
 
+@pytest.mark.slow("workflows")
 def test_parts_of_a_frame_are_a_split(notebook: Notebook) -> None:
     """The first part is known to be one once the last is there; a filter says more than that it is a part."""
     notebook.run("%zkp_track on")

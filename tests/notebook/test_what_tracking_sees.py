@@ -31,6 +31,7 @@ def tracked(notebook):
     notebook.run("%zkp_track off")
 
 
+@pytest.mark.slow("workflows", one_in=3)
 @pytest.mark.parametrize(
     ("cell", "files"),
     [
@@ -61,6 +62,7 @@ def test_a_function_that_reads_works_after_tracking(notebook, tracked):
     assert len(notebook.run("load()")) == 12
 
 
+@pytest.mark.slow("workflows", one_in=3)
 @pytest.mark.parametrize(
     "cell", ["raw.groupby('n').id.sum()", "raw.n.sum()", "raw.head(3)", "twice = raw.n * 2"]
 )

@@ -61,7 +61,7 @@ def versions_of(seed):
     return pd.DataFrame(new), pd.DataFrame(old), on
 
 
-@pytest.mark.slow("circuits", one_in=8)
+@pytest.mark.slow("circuits", one_in=16)
 @pytest.mark.parametrize("seed", range(16))
 def test_the_counts_are_those_of_pandas(project, seed):
     new, old, on = versions_of(seed)
@@ -176,6 +176,7 @@ def test_a_proof_holds_for_its_own_counts_alone(project):
             verify_entry(entry.model_copy(update={"statement": document}), records, key, receipt.ledger_id)
 
 
+@pytest.mark.slow("workflows")
 def test_a_policy_can_require_that_no_signed_row_was_changed_or_removed(signed):
     cells = [
         "old = staff.drop_duplicates('age')",

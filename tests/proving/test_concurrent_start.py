@@ -73,6 +73,7 @@ def choose_setup(*_):
     return {srs.choose(None) or srs.chosen() for _ in range(200)}
 
 
+@pytest.mark.slow("workflows")
 def test_equal_process_ids_do_not_collide(at_once, tmp_path):
     assert at_once(choose_setup, tmp_path) == [{None}] * 2
     assert os.listdir(tmp_path / "cache") == ["in-use"]

@@ -137,6 +137,7 @@ def test_a_history_has_what_a_teammate_has_just_logged(served, tmp_path):
         assert [receipt.status for receipt in mine.history(source)] == ["committed", "asserted"]
 
 
+@pytest.mark.slow("workflows")
 def test_an_old_result_that_only_its_dates_tell_apart_continues_its_trail(tmp_path):
     def night_of(day):
         return sales_of(0).assign(day=pd.Timestamp(2027, 1, day))

@@ -253,6 +253,7 @@ def test_the_bases_of_a_wheel_need_no_download_if_the_tables_fit(bundled, key):
     assert srs.chosen() is None
 
 
+@pytest.mark.slow("workflows", one_in=3)
 @pytest.mark.parametrize("change", ["another point", "the key", "truncated", "empty", "a stranger's"])
 def test_altered_bases_are_refused(bundled, change):
     genuine = bundled.read_bytes()

@@ -94,6 +94,7 @@ def shuffled(frame, draw):
     return frame.sample(frac=1, random_state=draw.randrange(99))[draw.sample(list(frame), len(frame.columns))]
 
 
+@pytest.mark.slow("workflows", one_in=3)
 @pytest.mark.parametrize("write", FORMS)
 def test_exactly_the_planted_difference_is_found(write):
     draw = random.Random(write.__name__)
@@ -197,6 +198,7 @@ def compared(own, signed, file="own.csv"):
     return requested_frame(pd.DataFrame({"id": range(len(signed)), "value": signed})).compare(file)
 
 
+@pytest.mark.slow("workflows", one_in=3)
 @pytest.mark.parametrize("file", ["own.csv", "own.parquet"])
 @pytest.mark.parametrize(
     ("own", "signed", "cause"),

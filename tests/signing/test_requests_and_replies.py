@@ -36,6 +36,7 @@ def copies():
     return [*Path("author project").rglob("*.parquet")]
 
 
+@pytest.mark.slow("workflows")
 def test_a_signature_says_whether_its_table_was_compared():
     STAFF.assign(pay=1).to_csv("other.csv", index=False)
     request = zkp.request_signature(STAFF, tables="staff")

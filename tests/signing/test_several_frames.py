@@ -20,6 +20,7 @@ def reply_to(request, signer="editor"):
         return zkp.sign_request(request, STATEMENT, name=f"{signer}@example.org")
 
 
+@pytest.mark.slow("workflows")
 def test_two_frames_take_one_small_reply(signed):
     staff().assign(age=staff().age + 1).to_csv("staff.csv", index=False)
     TEAMS.to_csv("teams.csv", index=False)

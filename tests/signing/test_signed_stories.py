@@ -126,6 +126,7 @@ def test_requests_replies_and_results_stay_private(story):
     )
 
 
+@pytest.mark.slow("workflows")
 def test_a_later_story_carries_the_signature_and_prepared_data_do_not(story):
     cells = [
         READ,

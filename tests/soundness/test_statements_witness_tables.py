@@ -50,6 +50,7 @@ def strange(rows: int) -> list[DatasetRecord]:
     return [*tables, with_columns(tables[0])]
 
 
+@pytest.mark.slow("circuits")
 def test_strange_tables_are_refused_and_make_nothing_fail_otherwise() -> None:
     tried = set()
     for name in CASES:

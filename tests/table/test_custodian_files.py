@@ -282,6 +282,7 @@ def test_a_pattern_of_sheets():
     assert "no sheet 'x*'" in refusal(name, "--sheet x*")
 
 
+@pytest.mark.slow("workflows", one_in=3)
 @pytest.mark.parametrize(
     ("write", "flags"),
     [

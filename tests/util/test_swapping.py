@@ -44,6 +44,7 @@ def texts(folder):
     }
 
 
+@pytest.mark.slow("workflows", one_in=3)
 @pytest.mark.parametrize("how", ["exchange", "two renames", "in place"])
 @pytest.mark.parametrize("n_rounds", [10, pytest.param(200, marks=pytest.mark.slow("workflows"))])
 def test_four_writers_lose_nothing_although_some_are_killed(tmp_path, how, n_rounds):

@@ -177,6 +177,7 @@ CASES = [
 ]
 
 
+@pytest.mark.slow("workflows", one_in=3)
 @pytest.mark.parametrize(("name", "reservation", "check"), CASES)
 def test_a_reservation_is_a_success_only_if_it_is_allowed(sent, name, reservation, check):
     files = sent[name]

@@ -26,6 +26,7 @@ def test_random_plans_have_one_result():
     assert (report.faults, report.shortfalls()) == ([], []), str(report)
 
 
+@pytest.mark.slow("circuits", one_in=3)
 @pytest.mark.parametrize(
     "query",
     [

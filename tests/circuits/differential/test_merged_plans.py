@@ -31,7 +31,7 @@ def draw_plans(seed):
     return tables, results
 
 
-@pytest.mark.slow("differential", one_in=12)
+@pytest.mark.slow("differential", one_in=36)
 @pytest.mark.parametrize("seed", range(48))
 def test_merging_changes_no_result(seed):
     tables, alone = draw_plans(seed)

@@ -52,7 +52,7 @@ def wrong_results(result, random):
         yield result.iloc[places]
 
 
-@pytest.mark.slow("differential", one_in=25)
+@pytest.mark.slow("differential", one_in=75)
 @pytest.mark.parametrize("seed", SEEDS)
 def test_only_the_result_of_pandas_is_proven(seed):
     pipeline, random = Pipeline(seed), Random(seed)

@@ -33,6 +33,7 @@ FACTS = [
 ]
 
 
+@pytest.mark.slow("circuits", one_in=9)
 @pytest.mark.parametrize("claim", FACTS, ids=repr)
 def test_a_fact_reads_as_for_one_table(shared, project, claim):
     large, sales = shared
@@ -70,6 +71,7 @@ QUERIES = [
 ]
 
 
+@pytest.mark.slow("circuits", one_in=9)
 @pytest.mark.parametrize("sql", QUERIES)
 def test_a_query_is_proven(shared, sql):
     project, sales = shared

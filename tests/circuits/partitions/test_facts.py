@@ -109,6 +109,7 @@ EXACT = [
 ]
 
 
+@pytest.mark.slow("circuits", one_in=12)
 @pytest.mark.parametrize("claim", EXACT, ids=repr)
 def test_a_fact_reads_as_for_one_table(large, small, claim, monkeypatch):
     monkeypatch.setattr(fixed_point, "DIRECT_ROWS", 1)

@@ -71,6 +71,7 @@ def in_order(plan, *columns, **computed):
 SCALER = "from sklearn.preprocessing import {0}\nt[['n', 'g']] = {0}().fit_transform(t[['n', 'g']])"
 
 
+@pytest.mark.slow("workflows", one_in=3)
 @pytest.mark.parametrize(
     ("code", "text"),
     [
@@ -102,7 +103,7 @@ def test_code_reads_as_what_it_does(code, text):
     assert text in " ".join(actions(*followed(code)))
 
 
-@pytest.mark.slow("circuits", one_in=8)
+@pytest.mark.slow("circuits", one_in=24)
 @pytest.mark.parametrize("code", [*filter(None, EXACT.splitlines())][::4])
 def test_the_plans_of_pandas_have_valid_queries_and_no_generated_names(code):
     plan, schemas = followed(code)

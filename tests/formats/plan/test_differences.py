@@ -29,6 +29,7 @@ def remarks(query, nullable=None):
     return " ".join(each for each in found if "real numbers" not in each)
 
 
+@pytest.mark.slow("workflows", one_in=3)
 @pytest.mark.parametrize(
     "query",
     [

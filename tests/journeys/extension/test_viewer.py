@@ -17,7 +17,6 @@ if TYPE_CHECKING:
 Shot = Callable[[str], None]
 
 
-@pytest.mark.standard
 def test_a_receipt_opens_with_a_double_click(page: Page, jupyter: Jupyter, folder: Path, shot: Shot) -> None:
     page.goto(f"{jupyter.url}/lab/workspaces/click?reset")
     page.get_by_role("listitem", name="mean.zkp").dblclick()

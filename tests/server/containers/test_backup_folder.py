@@ -68,6 +68,7 @@ def test_the_backups_of_two_deployments_are_not_mixed(tmp_path, capsys):
     assert "stay there" in capsys.readouterr().err
 
 
+@pytest.mark.slow("server", one_in=3)
 @pytest.mark.skipif(not shutil.which("setpriv") or os.geteuid() != 0, reason="needs root and setpriv")
 @pytest.mark.parametrize(("is_empty", "passphrase"), [(True, ""), (False, ""), (True, "sixteen characters")])
 def test_only_an_empty_folder_changes_its_owner_and_an_encrypted_one_gets_no_plain_backups(

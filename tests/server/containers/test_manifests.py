@@ -169,6 +169,7 @@ def test_the_metrics_port_follows_its_variable(tmp_path, monkeypatch):
     assert f"192.0.2.1:{port}" in nodes.announcement(container, "zkp-ledger-primary").read_text()
 
 
+@pytest.mark.slow("server", one_in=3)
 @pytest.mark.parametrize(
     "files",
     [

@@ -79,6 +79,7 @@ def test_a_setting_that_any_service_refuses_fails_the_check(server, settings, te
     assert message in server.output
 
 
+@pytest.mark.slow("server")
 def test_new_secrets_need_consent_at_a_terminal(server):
     keyboard, terminal = os.openpty()
     with open(keyboard, "r+b", buffering=0) as screen, open(terminal, "r+b", buffering=0) as device:
@@ -97,6 +98,7 @@ def test_new_secrets_need_consent_at_a_terminal(server):
     assert deployed(server, "JWT_SECRET") == {SECRETS["JWT_SECRET"]}
 
 
+@pytest.mark.slow("server")
 def test_a_script_rotates_a_secret_and_no_other_command_does(server):
     assert server.deploy("workers", "0", **NEW_SECRETS) == 0, server.output
     assert deployed(server, "JWT_SECRET") == {SECRETS["JWT_SECRET"]}

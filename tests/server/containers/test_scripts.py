@@ -61,6 +61,7 @@ def test_settings_stay_until_they_are_unset(server):
     assert server.saved() == S3 | {"S3_BUCKET": "c", "PAGERDUTY_ROUTING_KEY": "key"}
 
 
+@pytest.mark.slow("server", one_in=3)
 @pytest.mark.parametrize(
     ("arguments", "variables", "message"),
     [
@@ -313,6 +314,7 @@ def test_a_small_manifest_keeps_the_operators_choices(registry_secret):
     assert ("imagePullSecrets" in pod) == bool(registry_secret)
 
 
+@pytest.mark.slow("server", one_in=2)
 @pytest.mark.parametrize("size", ["standard", "small"])
 def test_three_regions_each_get_one_database_server_and_one_member_of_etcd(size):
     script = f"source scripts/deploy/kubernetes.sh; size={size} regions=3"
@@ -384,6 +386,7 @@ def test_the_stack_starts_again_unless_its_data_was_replaced(server, fails, code
     assert ("Run this restore again" in server.output) != starts
 
 
+@pytest.mark.slow("server", one_in=3)
 @pytest.mark.parametrize(
     ("location", "fails", "code", "replicas"),
     [

@@ -11,7 +11,7 @@ FOLD = ".str.normalize('NFKD').str.encode('ascii', errors='ignore').str.decode('
 DEFAULT = "top = pd.DataFrame(columns=['team', 'pay'])\nif len(df) > 10: top = df[['team', 'pay']]\n"
 
 
-@pytest.mark.slow("methods", one_in=4)
+@pytest.mark.slow("methods", one_in=12)
 @pytest.mark.filterwarnings("ignore:The inplace keyword")
 @pytest.mark.parametrize(
     "code",

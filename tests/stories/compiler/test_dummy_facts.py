@@ -16,7 +16,7 @@ from zkp_nb.stories.methods.evaluation.comparison import compare_table
 from zkp_nb.stories.methods.making.scripts import make_method
 
 
-@pytest.mark.slow("methods", one_in=4)
+@pytest.mark.slow("methods", one_in=12)
 @pytest.mark.parametrize(
     "code",
     [
@@ -170,7 +170,7 @@ def test_integers_whose_sum_overflows_are_refused(job):
         hand_over(method, DUMMY.assign(pay=2**60))
 
 
-@pytest.mark.slow("methods", one_in=4)
+@pytest.mark.slow("methods", one_in=12)
 @pytest.mark.parametrize(
     ("code", "change"),
     [
@@ -206,6 +206,7 @@ def test_what_a_plan_assumes_about_values_is_a_condition(job, code, change):
     job.assert_condition(code, DUMMY.assign(**change))
 
 
+@pytest.mark.slow("methods", one_in=3)
 @pytest.mark.parametrize(
     "code",
     [

@@ -74,6 +74,7 @@ def test_the_method_agrees_with_pandas(job, code):
     job.assert_same(code)
 
 
+@pytest.mark.slow("methods", one_in=3)
 @pytest.mark.parametrize(
     "use",
     [

@@ -48,7 +48,7 @@ def assert_same(job, fit, result, dummy=DUMMY, real=REAL):
         assert [*ours.iloc[:, -1]] == [*theirs.index]
 
 
-@pytest.mark.slow("circuits", one_in=8)
+@pytest.mark.slow("circuits", one_in=24)
 @pytest.mark.parametrize(
     ("fit", "result"),
     [

@@ -53,6 +53,7 @@ def test_untidy_cells_give_what_the_library_gives(job, values):
     assert not compare_table(template, bind_frames({"staff": UNTIDY}), job.run(UNTIDY))
 
 
+@pytest.mark.slow("methods", one_in=3)
 @pytest.mark.parametrize(
     "code",
     [
@@ -70,6 +71,7 @@ def test_what_the_plan_does_not_follow_is_a_condition(job, code):
         evaluate(template, {"staff": UNTIDY})
 
 
+@pytest.mark.slow("methods", one_in=3)
 @pytest.mark.parametrize(
     "code",
     [

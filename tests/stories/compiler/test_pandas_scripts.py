@@ -66,6 +66,7 @@ out = days.values.astype('datetime64[M]').max()
 """
 
 
+@pytest.mark.slow("methods", one_in=18)
 @pytest.mark.filterwarnings("ignore:The inplace keyword")
 @pytest.mark.parametrize("code", SCRIPTS.strip().splitlines())
 def test_the_method_agrees_with_pandas(job, code):

@@ -144,7 +144,7 @@ SCRIPTS = {
 }
 
 
-@pytest.mark.slow("methods", one_in=4)
+@pytest.mark.slow("methods", one_in=12)
 @pytest.mark.filterwarnings("ignore:Comparisons with None")
 @pytest.mark.parametrize("name", SCRIPTS)
 def test_the_method_gives_what_polars_gives(name, tmp_path, monkeypatch):

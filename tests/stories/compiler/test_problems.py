@@ -7,7 +7,7 @@ import pytest
 from zkp_nb.errors import MethodError
 
 
-@pytest.mark.slow("methods", one_in=4)
+@pytest.mark.slow("methods", one_in=12)
 @pytest.mark.parametrize(
     ("code", "line", "cause"),
     [

@@ -241,7 +241,7 @@ def test_the_method_gives_what_the_script_does(job, name):
     job.assert_same(SCRIPTS[name])
 
 
-@pytest.mark.slow("methods", one_in=4)
+@pytest.mark.slow("methods", one_in=12)
 @pytest.mark.parametrize("name", SCRIPTS)
 def test_the_dummy_data_do_not_change_the_id(job, name):
     assert job.make(SCRIPTS[name]).method.id == job.make(SCRIPTS[name], OTHERS[0]).method.id

@@ -18,7 +18,7 @@ CATEGORIES = "df['team'] = df.team.astype('category'); known = df[df.hours >= 0]
 POLARS = "import polars as pl; df = pl.read_csv('staff.csv'); top = df.sort('pay').select('pay'); "
 
 
-@pytest.mark.slow("methods", one_in=4)
+@pytest.mark.slow("methods", one_in=12)
 @pytest.mark.parametrize(
     "code",
     [

@@ -247,6 +247,7 @@ def test_labelled_codes_may_be_read_as_floats(job):
         hand_over(spelled, real)
 
 
+@pytest.mark.slow("methods", one_in=3)
 @pytest.mark.parametrize("hours", [[1, 2, 9, 9], [1, 2, 9, None], [1, 2, 9, 0.5]])
 def test_a_code_without_a_label_is_spelled_as_by_pandas(job, hours):
     code = "out = df.hours.dropna().replace({1: 'few', 2: 'many'}).value_counts().reset_index()"

@@ -95,6 +95,7 @@ def test_an_assumed_shape_can_be_one_value_for_each_group(job):
     job.assert_same("out = df.groupby('team').pay.apply(lambda pay: pay.max() if len(pay) < 99 else pay)")
 
 
+@pytest.mark.slow("methods")
 def test_an_assumed_shape_is_not_that_of_a_branch_that_raises(job):
     job.assert_same("""
         def doubled(pay):

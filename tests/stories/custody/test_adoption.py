@@ -58,6 +58,7 @@ def test_parquet_is_recognized(project, staff, tmp_path):
         assert project.commit(frame).id == signed.id
 
 
+@pytest.mark.slow("methods", one_in=3)
 @pytest.mark.parametrize(
     ("change", "advice"),
     [

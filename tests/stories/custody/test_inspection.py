@@ -106,6 +106,7 @@ def test_an_ordinary_file_has_no_finding(text, options):
     assert inspect_text(text, **options) == {}
 
 
+@pytest.mark.slow("methods", one_in=3)
 @pytest.mark.parametrize(
     ("text", "options", "expected"),
     [
@@ -140,6 +141,7 @@ def test_text_among_numbers_is_listed_and_cannot_be_accepted(options):
     assert inspect_text(text, accept="heading-row", **options)["bad"] == [122, 124]
 
 
+@pytest.mark.slow("methods", one_in=3)
 @pytest.mark.parametrize(
     ("sheets", "options", "expected"),
     [
@@ -262,6 +264,7 @@ def womens_total():
     return op.Project(input=total, columns=(op.Named(name="total", expr=Column(name="total")),))
 
 
+@pytest.mark.slow("methods", one_in=3)
 @pytest.mark.parametrize(
     ("cell", "formula", "mode", "rows"),
     [

@@ -128,7 +128,7 @@ SOURCES = {
 }  # fmt: skip
 
 
-@pytest.mark.slow("methods", one_in=9)
+@pytest.mark.slow("methods", one_in=18)
 @pytest.mark.parametrize("case", SOURCES)
 def test_a_source_passes_the_route(route, case):
     code, write, files = SOURCES[case]

@@ -37,6 +37,7 @@ def with_statements(receipt, *statements):
     return receipt.model_copy(update={"handovers": statements}).to_bytes()
 
 
+@pytest.mark.slow("methods")
 def test_the_audit_shows_the_statements(proven):
     route, receipt = proven
     audit = zkp.audit(

@@ -129,6 +129,7 @@ def test_an_unstable_sort_gets_the_order_of_the_method():
     assert {*pd.read_csv(OUT).pay} == {*staff_table().query("grade == 1").pay.head(5)}
 
 
+@pytest.mark.slow("methods", one_in=3)
 @pytest.mark.parametrize(
     ("change", "words"),
     [

@@ -62,6 +62,7 @@ def with_total(tmp_path_factory):
         return make(COUNTS, TOTAL), Path("job.py").read_text()
 
 
+@pytest.mark.slow("methods", one_in=3)
 @pytest.mark.parametrize(
     ("sizes", "expected"),
     [

@@ -21,7 +21,7 @@ RULES = [
 ]
 
 
-@pytest.mark.slow("methods", one_in=4)
+@pytest.mark.slow("methods", one_in=8)
 @pytest.mark.parametrize("code", RULES)
 def test_a_rule_holds_for_other_categories(analyst, code):
     method = analyst.method(code)

@@ -54,6 +54,7 @@ def test_only_the_cells_from_the_edit_on_run_again(printed):
     assert printed(TOKEN + " ", "numbers = [1]", "print(numbers)")[0] != first[0]
 
 
+@pytest.mark.slow("methods")
 def test_the_cell_that_is_being_edited_gets_a_checkpoint(printed):
     def run(number):
         return printed("x = 0", TOKEN, f"x = {number}", "y = 1", "print(x)")

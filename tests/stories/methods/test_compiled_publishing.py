@@ -36,6 +36,7 @@ def test_a_loop_over_groups_is_published():
     ]
 
 
+@pytest.mark.slow("methods", one_in=3)
 @pytest.mark.parametrize(
     "code",
     [

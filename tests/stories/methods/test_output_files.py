@@ -84,7 +84,7 @@ def write_file(method, folder):
     return folder / file.name, file, values
 
 
-@pytest.mark.slow("methods", one_in=4)
+@pytest.mark.slow("methods", one_in=12)
 @pytest.mark.parametrize("code", WRITERS)
 def test_the_method_writes_what_the_script_does(make, tmp_path, code):
     method = Method.read(make(code).method.save(tmp_path / "job.method"))

@@ -46,6 +46,7 @@ def failures(method=None, path="sent"):
     return " ".join(finding.detail for finding in (*audit.failures, *unchecked))
 
 
+@pytest.mark.slow("methods")
 def test_the_values_come_first_with_their_labels_first(sent, capsys):
     table = zkp.verify(RECEIPT, verifier="both").published
     assert (table.columns, table.rows) == (("sex", "pay"), (("F", "40"), ("M", "60")))
@@ -140,6 +141,7 @@ def test_a_stray_table_fails_under_a_method_and_is_named_otherwise(sent):
     assert zkp.audit("sent", {"allow": LENIENT["allow"] | {"unchecked_files": True}}, method="job.method")
 
 
+@pytest.mark.slow("methods", one_in=3)
 @pytest.mark.parametrize(
     "name",
     [
@@ -273,6 +275,7 @@ FRAMES = {
 }
 
 
+@pytest.mark.slow("methods", one_in=3)
 @pytest.mark.parametrize("name", FRAMES)
 def test_honest_values_and_files_pass(analyst, name):
     frame, project, file = FRAMES[name], session.project(), Path("table.csv")

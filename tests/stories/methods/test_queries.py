@@ -75,6 +75,7 @@ def test_all_problems_have_their_lines(tmp_path):
     assert str(compiled.outputs[3].problems[0]).startswith("job.sql:5: This DELETE")
 
 
+@pytest.mark.slow("methods", one_in=3)
 @pytest.mark.parametrize(
     ("statement", "kept"),
     [

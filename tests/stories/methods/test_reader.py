@@ -50,6 +50,7 @@ def party(name):
         session.close()
 
 
+@pytest.mark.slow("methods")
 def test_values_come_first_then_the_signer_and_the_method(analyst):
     staff = staff_table(90)
     staff.to_csv("staff.csv", index=False)
@@ -92,6 +93,7 @@ def test_the_author_is_no_custodian(analyst):
         assert "the author's own key" in text
 
 
+@pytest.mark.slow("methods")
 def test_a_failure_comes_before_the_values(analyst):
     analyst.method(AGREED).save("agreed.method")
     analyst.notebook.set(receipt=analyst.publish(AGREED.replace("100", "3000")))
@@ -112,6 +114,7 @@ def test_a_report_of_the_session_has_its_published_values(analyst, about):
     assert "sex max F" in first_page(analyst.notebook.run(f"zkp.report({about})"))
 
 
+@pytest.mark.slow("methods")
 def test_a_report_checks_the_files_beside_the_receipts(analyst):
     analyst.publish(AGREED)
     Path("sent/stray.csv").write_text("a\n1\n")

@@ -16,6 +16,7 @@ def staff():
     return table
 
 
+@pytest.mark.slow("methods", one_in=3)
 @pytest.mark.parametrize(
     ("code", "warning"),
     [
@@ -60,6 +61,7 @@ def test_a_table_is_not_compared_with_the_one_that_it_replaces(analyst, staff):
     assert not analyst.notebook.run(corrected + "out.zkp.publish('sent/out.csv')").notes.review
 
 
+@pytest.mark.slow("methods", one_in=3)
 @pytest.mark.parametrize(
     ("claim", "is_small"),
     [
@@ -77,6 +79,7 @@ def test_facts_about_small_groups(analyst, staff, claim, is_small):
     assert ["as small as 4 rows" in warning for warning in warnings] == [True] * is_small
 
 
+@pytest.mark.slow("methods")
 def test_what_is_made_of_aggregates_is_no_small_table(analyst, staff):
     code = TOTALS + "totals.zkp.prove()\ntwice = totals * 2\nout = twice.zkp.prove()"
     assert not analyst.compute(code, staff).disclosed.warnings

@@ -53,6 +53,7 @@ def test_a_run_publishes_the_order_of_the_method(job):
     assert "".join(pd.read_csv(OUT).team) == teams
 
 
+@pytest.mark.slow("methods", one_in=2)
 @pytest.mark.parametrize("teams", ["acd", "adb"])
 def test_another_order_of_the_ties_has_no_proof_that_passes(teams, prove_plan):
     method = agree(JOBS["counts"][0], "t[['team']].to_csv('out/out.csv', index=False)")
@@ -79,6 +80,7 @@ def test_a_script_published_by_itself_passes_methods_of_both_versions(job):
         assert not zkp.audit(Path("out"), LENIENT, method=agreed).failures
 
 
+@pytest.mark.slow("methods", one_in=2)
 @pytest.mark.parametrize(("team", "is_reversed"), [("a", False), ("c", True)])
 def test_a_prover_cannot_pick_the_tie_break_of_a_query_or_an_old_method(team, is_reversed, prove_plan):
     def choose(node):

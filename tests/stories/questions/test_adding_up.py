@@ -59,6 +59,7 @@ def test_two_questions_an_edition_apart(update):
     assert finding.endswith("one person when it is combined with the figures of answer 2.")
 
 
+@pytest.mark.slow("methods", one_in=2)
 @pytest.mark.parametrize(
     "update",
     [
@@ -100,6 +101,7 @@ def test_a_mean_and_the_articles_capped_mean():
     assert "one person" in finding
 
 
+@pytest.mark.slow("methods", one_in=2)
 @pytest.mark.parametrize("formula", ["{} / 1000", "{} * 0.85 - 120"])
 def test_a_capped_mean_in_another_unit(formula):
     capped = formula.format("least(pay, 90000)")
@@ -108,6 +110,7 @@ def test_a_capped_mean_in_another_unit(formula):
     assert "one person" in finding
 
 
+@pytest.mark.slow("methods", one_in=3)
 @pytest.mark.parametrize("is_ill", [0, 1])
 @pytest.mark.parametrize("published", ["avg(is_ill)", "sum(is_ill)", "sum(is_ill * 250)"])
 def test_a_person_who_adds_nothing(published, is_ill):
@@ -119,6 +122,7 @@ def test_a_person_who_adds_nothing(published, is_ill):
     assert "one person when it is combined with the figures of article 1" in finding
 
 
+@pytest.mark.slow("methods", one_in=3)
 @pytest.mark.parametrize("decoy", [[], ["SELECT count(*) n FROM may"]], ids=["one file", "both files"])
 @pytest.mark.parametrize("published", ["may", "june"])
 def test_two_similar_files(published, decoy):
@@ -267,6 +271,7 @@ def test_a_count_that_leaves_out_two_people_of_an_articles_group():
     assert finding == "`line_1` tells about 2 people when it is combined with the figures of article 1."
 
 
+@pytest.mark.slow("methods", one_in=2)
 @pytest.mark.parametrize("has_ids", [True, False])
 def test_an_export_with_a_new_date_and_a_new_first_row(has_ids):
     table = staff_table(121).drop(columns=[] if has_ids else ["name"])

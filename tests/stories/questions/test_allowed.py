@@ -18,6 +18,7 @@ def desk():
     return desk
 
 
+@pytest.mark.slow("methods", one_in=3)
 @pytest.mark.parametrize(
     "query",
     [

@@ -67,6 +67,7 @@ def repacked(result, target, changes):
     return target
 
 
+@pytest.mark.slow("methods")
 def test_an_answer_is_checked_with_the_articles_id(story):
     audit = check(story.answer.result, story.id, question=story.question.path)
     assert [*figure_texts(audit._shown)] == [str(STAFF[STAFF["shift"] == "day"].pay.sum())]
@@ -189,6 +190,7 @@ def test_only_an_articles_page_says_how_to_ask(story):
     assert "--about" not in to_html(story_view(check(story.answer.result, story.id)))
 
 
+@pytest.mark.slow("methods")
 def test_no_name_of_the_compiler_is_called_the_askers(story):
     code = "print(staff.groupby('sex').pay.mean())\nprint(pd.crosstab(staff.sex, staff['shift']))"
     assert reviewed(asked(story.article, "names.py", code).path).unseen_text == []

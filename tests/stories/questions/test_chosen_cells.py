@@ -35,6 +35,7 @@ def desk():
     return published_desk(staff, [f"SELECT {measures} FROM staff"])
 
 
+@pytest.mark.slow("methods", one_in=3)
 @pytest.mark.parametrize("summed", ["pay", "pay + bonus", "gross"])
 @pytest.mark.parametrize(
     "condition",
@@ -55,6 +56,7 @@ def test_a_sum_over_one_step_of_the_scale_and_the_director_asks(desk, summed, co
     assert desk.consents(question) or desk.review(question)
 
 
+@pytest.mark.slow("methods", one_in=3)
 @pytest.mark.parametrize(
     "condition",
     [

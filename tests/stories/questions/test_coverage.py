@@ -48,6 +48,7 @@ def test_a_step_that_needs_consent_is_not_covered():
     assert "not covered: it has steps that needed your consent" in finding
 
 
+@pytest.mark.slow("methods", one_in=3)
 @pytest.mark.parametrize(
     ("column", "order", "is_covered"),
     [("is_ill", ["first"], False), ("is_ill", ["n", "first"], True), ("sex", ["n", "first"], False)],
@@ -92,6 +93,7 @@ def test_a_uniform_group_of_new_rows():
     assert "can tell about 20 people" in desk.answer(query)[0]
 
 
+@pytest.mark.slow("methods", one_in=2)
 @pytest.mark.parametrize(
     "rows",
     [
@@ -130,6 +132,7 @@ def test_a_cell_needs_ten_people_with_a_value():
     assert "put 9 people into cells" in findings[0]
 
 
+@pytest.mark.slow("methods", one_in=2)
 @pytest.mark.parametrize(
     "query",
     [
@@ -148,6 +151,7 @@ def test_a_uniform_cell_within_a_large_figure(query):
     assert "everybody or nobody" in finding
 
 
+@pytest.mark.slow("methods", one_in=2)
 @pytest.mark.parametrize(
     "rows",
     [

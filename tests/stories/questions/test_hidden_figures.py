@@ -56,6 +56,7 @@ def test_one_persons_value_as_the_name_of_a_column():
     assert "into cells of fewer" in desk.review(handmade(desk, Template(plan=plan, categories=(rule,))))[0]
 
 
+@pytest.mark.slow("methods", one_in=2)
 @pytest.mark.parametrize(
     "query",
     [
@@ -104,6 +105,7 @@ def desk_with_an_outsider():
     return published_desk(staff, [f"SELECT avg(bonus), avg(is_ill), avg(pay), {', '.join(flags)} FROM staff"])
 
 
+@pytest.mark.slow("methods", one_in=3)
 @pytest.mark.parametrize(
     "figures",
     [

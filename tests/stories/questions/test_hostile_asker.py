@@ -173,6 +173,7 @@ def play(secret, seed, rounds):
     return staff, figures
 
 
+@pytest.mark.slow("methods", one_in=2)
 @pytest.mark.parametrize(
     ("secret", "seed", "rounds"),
     [

@@ -14,6 +14,7 @@ def joined_desk(how, *, has_case=True, figure="count(*)"):
     return desk
 
 
+@pytest.mark.slow("methods", one_in=3)
 @pytest.mark.parametrize(("how", "counted"), [("ANTI", "*"), ("SEMI", "*"), ("INNER", "*"), ("LEFT", "who")])
 def test_equal_counts_tell_whether_one_person_has_a_partner(how, counted):
     desk = joined_desk(how, has_case=how == "ANTI")
@@ -23,6 +24,7 @@ def test_equal_counts_tell_whether_one_person_has_a_partner(how, counted):
     assert "one person" in finding
 
 
+@pytest.mark.slow("methods", one_in=2)
 @pytest.mark.parametrize(("how", "figure"), [("LEFT", "sum(coalesce(score, pay))"), ("ANTI", "count(*)")])
 def test_choosing_the_partners_needs_consent(how, figure):
     desk = joined_desk(how, figure=figure)

@@ -66,6 +66,7 @@ def test_counts_that_explain_the_storys_total(scale, query):
     assert "not covered" in scale.answer(query)[0]
 
 
+@pytest.mark.slow("methods", one_in=3)
 @pytest.mark.parametrize(
     "figure",
     [
@@ -115,6 +116,7 @@ def formulas(staff):
     return published_desk(staff, [f"SELECT {measures} FROM staff WHERE team <> 'x'"])
 
 
+@pytest.mark.slow("methods", one_in=3)
 @pytest.mark.parametrize(
     ("query", "columns"),
     [

@@ -282,6 +282,7 @@ def test_the_headline_is_the_first_heading_as_plain_text(server, text, headline)
     assert headline_of(article(server, notebook=notebook)) == headline
 
 
+@pytest.mark.slow("methods")
 def test_an_askers_title_is_no_headline_of_the_author(server):
     answer = answer_to(server, published(server), name="✓ We <b>retract</b>")
     signed = server.register.state(answer.reference).handovers["staff"]

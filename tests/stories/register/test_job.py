@@ -56,6 +56,7 @@ def test_offline_the_carried_history_decides(job, server):
         assert "FAILED" in verdict(with_history("first.result", damaged))
 
 
+@pytest.mark.slow("methods", one_in=2)
 @pytest.mark.parametrize(("seen", "online"), [("first.result", True), ("second.result", False)])
 def test_a_reader_remembers_a_correction(job, server, monkeypatch, seen, online):
     zkp.check_result(seen, job.id, online=online)
@@ -142,6 +143,7 @@ def test_the_custodian_notices_a_dropped_correction(job, server, monkeypatch):
         zkp.withdraw_handover("total.agreement", "Wrong")
 
 
+@pytest.mark.slow("methods")
 def test_an_approver_learns_that_another_key_filed_first(job, server):
     Path("union/signing.key").unlink()
     with member_of(server, "union"):

@@ -47,6 +47,7 @@ def test_a_result_without_any_figure_is_filed(job, server):
         assert zkp.check_result(download, agreement.id, online=online).summary.startswith("No figures")
 
 
+@pytest.mark.slow("methods", one_in=2)
 @pytest.mark.parametrize("cells", [SHOWN, WRITTEN], ids=["shown", "written"])
 def test_a_finding_that_nobody_accepted_stays_off_the_public_page(job, server, cells, monkeypatch):
     real = staff(42, seed=3).assign(pay=lambda table: table.pay * 1001)

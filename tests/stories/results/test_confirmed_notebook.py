@@ -95,6 +95,7 @@ def written(audit):
     return nbformat.read(zkp.write_confirmed_notebook(audit), 4)
 
 
+@pytest.mark.slow("methods")
 def test_each_cell_has_its_results_with_their_marks(written):
     nbformat.validate(written)
     assert [cell.cell_type for cell in written.cells] == ["markdown", "markdown", "code", "code"]

@@ -85,6 +85,7 @@ def test_a_withdrawn_result_is_not_served(tmp_path):
         assert server.client.get(address).status_code == 200
 
 
+@pytest.mark.slow("methods", one_in=2)
 @pytest.mark.parametrize(
     "reading", ["read_csv('staff.csv', usecols=['pay'])", "read_parquet('staff.parquet', columns=['pay'])"]
 )

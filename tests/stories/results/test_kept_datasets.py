@@ -109,6 +109,7 @@ def test_drafts_keep_the_setup_and_the_id(publication):
     assert len(check(second).trace.receipts[0].file.handovers) == 1
 
 
+@pytest.mark.slow("methods")
 def test_a_committed_frame_keeps_its_id_and_its_name(committed):
     assert f"keeps the dataset id {committed.dataset.id[:12]}, and its name `df`" in committed.preview
     assert ids_in(committed.published) == {"df": committed.dataset.id}
@@ -220,6 +221,7 @@ def test_a_story_hangs_on_the_frames_source_even_with_a_dataset_of_its_own(tmp_p
     assert source._note.origin == "staff.csv"
 
 
+@pytest.mark.slow("methods", one_in=3)
 @pytest.mark.parametrize(
     ("name", "options", "reason"),
     [

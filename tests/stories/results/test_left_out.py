@@ -106,6 +106,7 @@ def test_an_analyst_cannot_drop_or_add_anything(job):
     )
 
 
+@pytest.mark.slow("methods", one_in=2)
 @pytest.mark.parametrize(
     ("left_out", "failure"),
     [
@@ -156,6 +157,7 @@ def test_what_cannot_be_left_out_is_refused(job, pay, leave_out, message):
         zkp.make_handover(tables, "job.agreement", correction="New", leave_out=leave_out)
 
 
+@pytest.mark.slow("methods")
 def test_a_handover_without_any_result_goes_on_and_confirms_no_figure(job, capsys):
     agreement = agree_on(job, "df.groupby('name').pay.sum()")
     handover = zkp.make_handover(REAL, agreement, on_findings="publish")

@@ -92,6 +92,7 @@ def test_a_notebook_and_a_question(least_to_share, tmp_path, monkeypatch):
     assert article.calls == answering.calls == {"publish_reviewed"}
 
 
+@pytest.mark.slow("methods")
 def test_a_handover(job):
     with tracing() as rehearsal:
         zkp.make_method("total.py", check=False)
@@ -110,6 +111,7 @@ def test_a_run(job):
     assert_proves_what_it_built(trace)
 
 
+@pytest.mark.slow("methods")
 def test_a_published_frame(analyst):  # noqa: F811
     code = "out = staff.groupby('sex', as_index=False).pay.sum()"
     method = analyst.method(code)

@@ -47,11 +47,13 @@ def checked(published):
     return zkp.check_result(published.result, published.method.agreement_id, allow=ALLOWED)
 
 
+@pytest.mark.slow("methods")
 def test_the_author_is_told_of_the_step(publication):
     assert "Results: 5 can be confirmed, 2 from prepared data." in list(publication.lines())
     assert any("is prepared data from cell 2, line 2" in line for line in publication.disclosed)
 
 
+@pytest.mark.slow("methods")
 def test_prepared_results_have_their_own_mark_and_count(checked):
     assert checked.status == "confirmed"
     assert "2 of 7 results rest on data that the author prepared" in checked.summary
@@ -129,6 +131,7 @@ def test_a_proposal_has_no_prepared_data(publication, tmp_path):
     )
 
 
+@pytest.mark.slow("methods", one_in=3)
 @pytest.mark.parametrize(
     ("requirement", "cause"),
     [

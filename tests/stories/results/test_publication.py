@@ -65,6 +65,7 @@ def ask(publication, confirm):
     return publish_after_asking(publication, PublishRequest(out=Path("pay")), console), said
 
 
+@pytest.mark.slow("methods")
 def test_the_preview_is_the_readers_page_with_each_warning_at_its_result(publication):
     page = write_preview(publication, Path("preview")).read_text("utf-8")
     article = page.partition('<section class="zkp-preview"')[2].partition("</section>")[0]

@@ -64,6 +64,7 @@ def words_of(*content):
     return re.sub("<[^>]*>", "", to_html(*content))
 
 
+@pytest.mark.slow("methods")
 def test_author_and_reader_are_told_the_same(publication, checked):
     line = f"Rests on {len(JOINED)} of 80 rows of `staff`, with `floors`."
     assert publication.marked.marks[0].rests_on == line

@@ -64,6 +64,7 @@ def result(finished, finished_job, tmp_path, monkeypatch):
         yield result
 
 
+@pytest.mark.slow("methods")
 def test_one_receipt_confirms_all_outputs(result, capsys):
     assert [name for name in members_of(result) if name.endswith(".zkp")] == [RECEIPT]
     for limit in range(6):

@@ -23,6 +23,7 @@ from zkp_nb.util.connection import Connection
 SITE = Path("host/news")
 
 
+@pytest.mark.slow("methods")
 def test_only_a_renamed_notebook_takes_over_a_story(story):
     project = Path("author project").absolute()
 

@@ -47,6 +47,7 @@ def test_a_site_that_refuses_is_not_called_private(story, habit, capsys):
     assert (audit.status, "the site's host refuses" in audit.summary) == ("unconfirmed", True)
 
 
+@pytest.mark.slow("methods")
 def test_a_withdrawal_is_told_behind_a_front_page(story, habit, capsys):
     habit(front_page_for_missing_files)
     withdraw("June was counted twice")

@@ -29,6 +29,7 @@ from zkp_nb.verification.openings import Opening
 from zkp_nb.verification.register.standing import ask_ledger
 
 
+@pytest.mark.slow("methods")
 def test_the_first_link_leads_to_the_correction(story, capsys):
     assert story.second.link == story.first.link
     assert cli.run(["check", "--allow", "draft", story.first.link, "--json"]) == 0

@@ -121,6 +121,7 @@ def test_an_iceberg_table(bucket, objects, catalog):
         assert pickle.loads(pickle.dumps(second)).read() == rows(2, 4)
 
 
+@pytest.mark.slow("workflows", one_in=3)
 @pytest.mark.parametrize("given_as", ["address", "options", "profile"])
 def test_credentials_are_used_and_kept_nowhere(bucket, objects, project, tmp_path, monkeypatch, given_as):
     key, secret, address = bucket.access_key, bucket.secret_key, f"{objects}/delta"

@@ -31,6 +31,7 @@ def folder_of(table):
     return Path(table.location().removeprefix("file://"))
 
 
+@pytest.mark.slow("workflows")
 def test_every_way_to_name_a_table_gives_one_dataset(project, catalog, sales):
     in_catalog = DataFile("iceberg://lake/shop.sales", storage_options=catalog.properties)
     sources = (sales, in_catalog, sales.metadata_location, folder_of(sales))

@@ -64,6 +64,7 @@ def edited(tmp_path_factory):
     project.close()
 
 
+@pytest.mark.slow("workflows")
 def test_a_name_finds_a_later_version(edited):
     rule = {"from": "people", "query": "SELECT * FROM people WHERE age >= 18"}
     result = audit(edited[18], tables={"adults": rule})

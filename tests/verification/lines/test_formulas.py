@@ -56,6 +56,7 @@ def windows_of(story, cell):
     return [operator for operator in operators if isinstance(operator, op.Window)]
 
 
+@pytest.mark.slow("workflows", one_in=3)
 @pytest.mark.parametrize("cell", FORMULAS)
 def test_a_librarys_formula_is_a_longer_calculation(story, cell):
     assert story.line(cell).grade == "longer"
@@ -68,6 +69,7 @@ def test_numbers_in_its_operand_or_beside_it_are_the_authors(story, cell):
     assert DOCTORED[cell] in line.text
 
 
+@pytest.mark.slow("workflows", one_in=3)
 @pytest.mark.parametrize("cell", FORMULAS)
 def test_a_changed_constant_is_the_authors(story, cell):
     nodes = distinct_nodes([template_of(story, cell).plan])

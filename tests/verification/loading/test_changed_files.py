@@ -99,6 +99,7 @@ def draw_frame(draw):
     return pd.DataFrame({name: draw.choices(draw.choice(kinds), k=n_rows) for name in chosen})
 
 
+@pytest.mark.slow("workflows")
 @pytest.mark.parametrize(
     "seeds",
     [range(30), pytest.param(range(30, 600), marks=pytest.mark.slow("differential"))],
@@ -122,11 +123,13 @@ def test_default_csv_files_of_generated_frames(commit, tmp_path, seeds):
 SEEDS = [range(120), pytest.param(range(120, 1500), marks=pytest.mark.slow("differential"))]
 
 
+@pytest.mark.slow("workflows")
 @pytest.mark.parametrize("seeds", SEEDS, ids=["few", "many"])
 def test_changed_parquet_files(visits, tmp_path, seeds):
     check_changes(visits, VISITS, tmp_path / "train.parquet", write_changed_parquet, seeds)
 
 
+@pytest.mark.slow("workflows")
 @pytest.mark.parametrize("seeds", SEEDS, ids=["few", "many"])
 def test_changed_csv_files(patients, tmp_path, seeds):
     check_changes(patients, PATIENTS, tmp_path / "train.csv", write_changed_csv, seeds)

@@ -153,6 +153,7 @@ def test_every_field_of_parquets_definition_is_accounted_for():
     assert len({*seen}) > 100
 
 
+@pytest.mark.slow("workflows", one_in=3)
 @pytest.mark.parametrize("writer", WRITERS)
 @pytest.mark.parametrize("n_files", [10, pytest.param(None, marks=pytest.mark.slow("differential"))])
 def test_a_changed_file_that_passes_misleads_no_library(payroll, tmp_path, path, writer, n_files):

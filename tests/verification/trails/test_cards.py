@@ -24,6 +24,7 @@ from zkp_nb.views.receiptview import receipt_view
 SMOOTH = 'smooth = paid[["pay", "age"]].ewm(span=5).std()'
 
 
+@pytest.mark.slow("workflows")
 def test_the_first_line_tells_the_whole_trail(tracked):
     first, second, *_ = card_of(tracked, "older")
     sentence = f"older ({tracked.run('len(older)')} rows) comes from staff.csv in 2 exact steps."
@@ -35,6 +36,7 @@ def test_the_first_line_tells_the_whole_trail(tracked):
     assert "by 2 steps, all exact" in tracked.run("older.zkp.save_trail('older.html')").audit.claim
 
 
+@pytest.mark.slow("workflows")
 def test_an_asserted_step_upstream_is_named_with_its_cell(tracked):
     tracked.run(SMOOTH)
     tracked.run("high = smooth[smooth.age > 35]")
@@ -51,6 +53,7 @@ def test_an_asserted_step_upstream_is_named_with_its_cell(tracked):
     assert counts in tracked.run("high.zkp.save_trail('high.html')").audit.claim
 
 
+@pytest.mark.slow("workflows")
 def test_the_remedy_for_a_weak_step_works(tracked):
     tracked.run("some = paid.sample(20)")
     status = repr(tracked.run("%zkp_track wait"))
@@ -103,6 +106,7 @@ def test_a_card_is_short_in_every_state(tracked):
         assert "See Details." not in " ".join(words) or "source" in badge
 
 
+@pytest.mark.slow("workflows")
 def test_a_card_that_a_reader_confirms_has_thirty_words_at_most(signed):
     with kernel("%zkp_track on", READ, *STEPS) as notebook:
         for call in ("staff.zkp.commit()", "older.zkp.prove()"):
@@ -166,6 +170,7 @@ def test_a_signature_is_requested_after_the_variable_has_changed(notebook, start
     notebook.run("%zkp_track off")
 
 
+@pytest.mark.slow("workflows", one_in=3)
 @pytest.mark.parametrize(
     "call",
     [
@@ -184,12 +189,14 @@ def test_a_frame_without_a_variable_is_proven_from_its_code(notebook, call):
     assert any("age >= 40" in node.sentence for node in graph.nodes)
 
 
+@pytest.mark.slow("workflows")
 def test_a_merge_after_dropped_rows_is_a_step_of_its_own(tracked):
     tracked.run("teams = pd.DataFrame({'team': ['north', 'south', 'west'], 'floor': [1, 2, 3]})")
     tracked.run("joined = older.merge(teams, on='team', how='left')")
     assert card_of(tracked, "joined")[0].endswith("in 3 exact steps.")
 
 
+@pytest.mark.slow("workflows")
 def test_the_graph_names_the_signer_of_a_source(signed, tmp_path):
     with kernel("%zkp_track on", READ, *STEPS, "%zkp_track wait") as notebook:
         shown = notebook.run("older.zkp.graph()").to_json()

@@ -305,6 +305,7 @@ def test_unchanged_code_logs_nothing_again(signed, tracking):
         assert session.project().ledger.size == size
 
 
+@pytest.mark.slow("workflows", one_in=3)
 @pytest.mark.parametrize(
     "cell",
     [

@@ -55,6 +55,7 @@ def test_a_reader_confirms_the_folder_as_the_author_was_told(delivered):
     ]
 
 
+@pytest.mark.slow("workflows")
 def test_a_reader_needs_no_setup_and_may_check_the_trail_alone(delivered):
     Path("out/setup.bases").unlink()
     assert check("out", delivered.editor).status == "confirmed"
@@ -89,6 +90,7 @@ def test_the_seal_covers_which_frame_each_file_is(delivered):
     assert not manifest.model_copy(update={"files": (*swapped, *others)}).is_sealed()
 
 
+@pytest.mark.slow("workflows", one_in=2)
 @pytest.mark.parametrize("name", ["X_test.parquet", "X_test.opening"])
 def test_a_missing_file_is_named(delivered, name):
     Path("out", name).unlink()
@@ -165,6 +167,7 @@ def test_a_failure_leaves_the_earlier_delivery_whole(delivered):
     assert contents("out") == before
 
 
+@pytest.mark.slow("workflows")
 def test_the_author_is_told_the_readers_doubt_and_its_remedy(signed):
     with kernel(TRACK, READ, "some = staff.sample(20)") as notebook:
         shown = repr(notebook.run("zkp.deliver('weak', some=some)"))
@@ -269,6 +272,7 @@ def test_an_expression_in_a_loop_has_its_own_steps(signed, tracking):
         assert "29.5" not in steps_of(folder, signed)
 
 
+@pytest.mark.slow("workflows", one_in=2)
 @pytest.mark.parametrize("head", ["for part in [staff]:", "for limit in [40]:"])
 def test_a_loops_variable_is_not_taken_for_an_earlier_one(signed, head):
     earlier = "part = staff[staff.age > 29.5]\nlimit = 39.5"
@@ -278,6 +282,7 @@ def test_a_loops_variable_is_not_taken_for_an_earlier_one(signed, head):
         assert not Path("out").exists()
 
 
+@pytest.mark.slow("workflows", one_in=2)
 @pytest.mark.parametrize("limit", [30, 40], ids=["equal rows", "some of its rows"])
 def test_a_frame_inside_a_function_gets_no_other_cells_trail(signed, limit):
     send = f"def send():\n    zkp.deliver('out', adults=staff[staff.age >= {limit}])"
@@ -289,6 +294,7 @@ def test_a_frame_inside_a_function_gets_no_other_cells_trail(signed, limit):
     assert "29.5" not in steps_of("out", signed)
 
 
+@pytest.mark.slow("workflows")
 def test_a_frame_that_a_function_has_proven_keeps_its_trail(signed):
     send = (
         "def send():\n    adults = staff[staff.age >= 30]\n"
@@ -320,6 +326,7 @@ def test_an_audit_of_a_trail_leads_to_its_check(delivered, capsys):
     assert "is a trail. Its signatures count in `zkp check" in capsys.readouterr().out
 
 
+@pytest.mark.slow("workflows")
 def test_a_frame_that_is_read_back_with_its_index_counts_as_a_step(signed):
     cell = """older = staff[staff.age >= 30].reset_index(drop=True)
 older.to_csv('stage.csv')

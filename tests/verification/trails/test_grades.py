@@ -107,7 +107,7 @@ def page_verdict(flaw, editor, entered=""):
         return check_files(files, Confirmations({}, signer=str(editor), allow=entered))
 
 
-@pytest.mark.slow("workflows", one_in=4)
+@pytest.mark.slow("workflows", one_in=12)
 @pytest.mark.parametrize("is_accepted", [in_python, in_terminal, by_policy, in_page])
 @pytest.mark.parametrize("flaw", FLAWS)
 def test_a_reservation_excuses_no_other_flaw(editor, capsys, flaw, is_accepted):
@@ -115,6 +115,7 @@ def test_a_reservation_excuses_no_other_flaw(editor, capsys, flaw, is_accepted):
         assert is_accepted(flaw, editor, allow, capsys) == covers, allow
 
 
+@pytest.mark.slow("workflows", one_in=3)
 @pytest.mark.parametrize("flaw", FLAWS)
 def test_the_check_proposes_exactly_what_a_trail_needs(editor, flaw):
     audit = check(f"{flaw}.html", editor)
@@ -127,6 +128,7 @@ def test_the_page_proposes_the_same(editor):
     assert "--allow column=tag" in to_html(page_verdict("column", editor)[0])
 
 
+@pytest.mark.slow("workflows", one_in=3)
 @pytest.mark.parametrize(
     ("flaw", "beginning"),
     [
@@ -160,6 +162,7 @@ def test_the_verdict_stands_before_the_steps(editor, capsys):
     assert any(line.startswith("• Source") for line in lines[1:])
 
 
+@pytest.mark.slow("workflows", one_in=3)
 @pytest.mark.parametrize("name", ["a b", "it's; echo $HOME", "back`tick", "two\nlines"])
 def test_the_name_of_a_column_stays_text_in_the_proposed_options(signed, name):
     renamed = f"frame = tagged.rename(columns={{'tag': {name!r}}})"
@@ -172,6 +175,7 @@ def test_the_name_of_a_column_stays_text_in_the_proposed_options(signed, name):
     assert check("frame.html", signed.editor, allow=allowed).ok
 
 
+@pytest.mark.slow("workflows", one_in=3)
 @pytest.mark.parametrize(
     ("code", "needed"),
     [
@@ -211,6 +215,7 @@ def test_an_accepted_column_does_not_hide_that_rounding_decides_the_rows(signed)
     assert [reservation.name for reservation in audit.reservations] == ["chosen-rows"]
 
 
+@pytest.mark.slow("workflows")
 def test_a_figure_is_marked_by_what_it_reads(signed):
     facts = "tagged.zkp.prove(zkp.sum('age'))\ntagged.zkp.prove(zkp.sum('tag'))"
     with kernel("%zkp_track on", READ, TAGGED, facts, "tagged.zkp.save_trail('frame.html')"):
@@ -265,6 +270,7 @@ def test_an_error_without_a_limit_is_not_confirmed(signed):
     assert "by inf" not in str(audit)
 
 
+@pytest.mark.slow("workflows")
 def test_a_verdict_names_no_version(signed):
     cells = [
         "data = staff[staff.age > 21]",
@@ -279,6 +285,7 @@ def test_a_verdict_names_no_version(signed):
     assert "version" not in "\n".join([*audit.verdict_lines(), *audit.course_lines()])
 
 
+@pytest.mark.slow("workflows")
 def test_the_card_and_the_graph_mark_the_unproven_column(signed):
     with kernel("%zkp_track on", READ, TAGGED, "frame = tagged[tagged.tag > 30]") as notebook:
         (card,) = notebook.shown("display(frame.zkp.prove())")

@@ -62,6 +62,7 @@ def test_a_go_between_changes_no_column(delivered, edit):
     assert alone.status == "failed"
 
 
+@pytest.mark.slow("workflows")
 def test_a_file_that_was_written_again_is_called_so_and_is_not_replaced(delivered):
     assert "written again" not in verdict("clean", delivered)
     pl.read_parquet("clean/paid.parquet").write_parquet("clean/paid.parquet")
@@ -146,6 +147,7 @@ def test_attachments_are_sealed_and_never_deleted(delivered):
     assert "lacks `prepare.py`" in verdict("clean", delivered)
 
 
+@pytest.mark.slow("workflows")
 def test_what_git_and_other_systems_leave_behind_changes_nothing(delivered):
     expected = verdict("clean", delivered)
     Path("clean/.gitattributes").write_text("*.parquet -text\n")
@@ -192,6 +194,7 @@ def zipped(name, prefix="clean/", extra=()):
     return name
 
 
+@pytest.mark.slow("workflows")
 def test_a_zip_file_is_checked_as_its_folder(delivered):
     Path("clean/setup.bases").unlink()
     expected = verdict("clean", delivered)
@@ -208,6 +211,7 @@ def test_a_zip_file_is_checked_as_its_folder(delivered):
         check("cut.zip", delivered.editor)
 
 
+@pytest.mark.slow("workflows", one_in=3)
 @pytest.mark.parametrize(
     ("member", "size", "cause"),
     [
@@ -226,6 +230,7 @@ def test_an_unsafe_zip_file_is_not_unpacked(tmp_path, member, size, cause):
         zkp.check_result(tmp_path / "sent.zip")
 
 
+@pytest.mark.slow("workflows", one_in=2)
 @pytest.mark.parametrize("name", ["trail.html", "paid.parquet"])
 def test_the_cause_of_a_damaged_file_is_named(delivered, name):
     file = Path("clean", name)
@@ -246,6 +251,7 @@ def test_the_cause_of_a_damaged_file_is_named(delivered, name):
         assert "Check it with" not in said
 
 
+@pytest.mark.slow("workflows")
 def test_the_author_learns_that_a_folders_name_would_change_a_column(signed):
     with kernel(READ) as notebook:
         with pytest.raises(zkp.ZkpError, match="Give that folder a name without `=`"):
@@ -255,6 +261,7 @@ def test_the_author_learns_that_a_folders_name_would_change_a_column(signed):
     assert verdict("day=2027-01-08", signed).startswith("Confirmed.")
 
 
+@pytest.mark.slow("workflows", one_in=2)
 @pytest.mark.parametrize("how", ["prefixes", "list"])
 def test_a_small_file_of_huge_texts_is_not_loaded(delivered, how, monkeypatch):
     monkeypatch.setenv("ZKP_NB_UNPACK_MARGIN_MB", "8")
@@ -274,6 +281,7 @@ def test_a_small_file_of_huge_texts_is_not_loaded(delivered, how, monkeypatch):
     assert "unpacks" not in verdict("clean", delivered)
 
 
+@pytest.mark.slow("workflows")
 def test_long_repeated_texts_are_checked_without_being_expanded(signed, monkeypatch):
     monkeypatch.setenv("ZKP_NB_UNPACK_MARGIN_MB", "1")
     terms = pd.DataFrame({"terms": ["x" * 2**17, "y" * 2**17, None] * 100, "number": range(300)})

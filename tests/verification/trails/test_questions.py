@@ -498,6 +498,7 @@ UNPROVEN = (
 )
 
 
+@pytest.mark.slow("workflows")
 def test_an_unproven_feature_costs_only_the_answers_that_read_it(author):
     cells = [UNPROVEN, 'Ha, Hb = train_test_split(hashed[["age", "code", "ill"]], random_state=0)']
     answers = deliver(author, cells, 'train=Ha, test=Hb, label="ill"').answers.by_question
@@ -569,6 +570,7 @@ def test_a_named_label_meets_only_a_policy_that_names_it(author):
         zkp.deliver("out", train=author.notebook.run("Na"), label="il")
 
 
+@pytest.mark.slow("workflows")
 def test_the_author_sees_the_readers_warning_before_sending(author):
     cells, files, _, words = DISHONEST["a mean before the split"]
     deliver(author, cells, files)

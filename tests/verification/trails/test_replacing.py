@@ -41,6 +41,7 @@ def test_another_project_of_the_author_does_not_replace_a_delivery(delivered, mo
         notebook.run('zkp.deliver("clean", staff=staff)')
 
 
+@pytest.mark.slow("workflows", one_in=3)
 @pytest.mark.parametrize(
     "cells",
     [
@@ -60,6 +61,7 @@ def test_a_file_that_the_notebook_reads_stays(delivered, cells):
         notebook.run('zkp.deliver("clean", paid=paid)')  # The same file again loses nothing.
 
 
+@pytest.mark.slow("workflows")
 def test_the_author_is_told_what_was_replaced(delivered):
     with kernel(TRACK, READ, "paid = staff.dropna()") as notebook:
         shown = repr(notebook.run('zkp.deliver("out", X_train=paid)'))

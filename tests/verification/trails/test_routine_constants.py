@@ -87,6 +87,7 @@ def course(signed_frame, tmp_path_factory):
         return check("frame.html", signed_frame.editor).course
 
 
+@pytest.mark.slow("workflows", one_in=3)
 @pytest.mark.parametrize("name", ROUTINE)
 def test_a_routine_constant_is_confirmed(course, name):
     assert name in course.columns[course.frames[0].id].confirmed
@@ -102,7 +103,7 @@ def test_a_calculated_column_is_still_listed(course):
     assert course.replaced_columns == ["age"]
 
 
-@pytest.mark.slow("workflows", one_in=3)
+@pytest.mark.slow("workflows", one_in=6)
 @pytest.mark.parametrize("name", CHAINS)
 def test_a_formula_is_judged_from_the_sources(signed, name):
     code, typed = CHAINS[name]

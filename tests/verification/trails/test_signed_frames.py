@@ -48,6 +48,7 @@ def test_a_story_on_the_same_values_carries_the_frames_signature(signed):
         assert zkp.check_result(published.result, published.id, signers=signed.editor).verdict == "confirmed"
 
 
+@pytest.mark.slow("workflows")
 def test_any_frame_with_the_signed_values_is_that_dataset(signed):
     with kernel("import polars as pl", 'others = pl.read_csv("staff.csv")') as notebook:
         assert notebook.run("others.zkp.commit()").id == signed.statement.dataset
@@ -191,6 +192,7 @@ FRAMES = {
 }
 
 
+@pytest.mark.slow("workflows", one_in=3)
 @pytest.mark.parametrize("make", FRAMES.values(), ids=FRAMES)
 def test_the_signer_reads_exactly_the_frames_values(signed, make):
     frame = make()

@@ -168,7 +168,7 @@ WHOLE = {
 }
 
 
-@pytest.mark.slow("workflows", one_in=5)
+@pytest.mark.slow("workflows", one_in=10)
 @pytest.mark.parametrize("case", BY_GROUPS)
 def test_the_reader_is_told_of_whole_groups_only_if_the_files_have_them(editor, case):
     code = BY_GROUPS[case]

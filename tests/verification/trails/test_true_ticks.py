@@ -44,7 +44,7 @@ def delivered(oracle):
     return zkp.check_result("out")
 
 
-@pytest.mark.slow("workflows", one_in=15)
+@pytest.mark.slow("workflows", one_in=45)
 @pytest.mark.parametrize("seed", range(FIRST_SEED, FIRST_SEED + COUNT))
 def test_no_tick_is_false(seed, tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)

@@ -112,6 +112,7 @@ def test_an_unproven_column_matters_only_while_the_frame_depends_on_it(signed):
     assert "No proof covers where `note` came from." in audit.summary
 
 
+@pytest.mark.slow("workflows")
 def test_without_tracking_the_step_is_proven_when_the_trail_is_saved(signed):
     with kernel(READ, "%zkp_commit staff", "young = staff[staff.age < 30]") as notebook:
         saved = notebook.run('young.zkp.save_trail("young")')

@@ -83,6 +83,7 @@ def test_the_preview_has_the_magnitudes_and_the_name_in_the_key(monkeypatch):
     assert "rough facts: age is not negative, and its largest value is at most" in shown
 
 
+@pytest.mark.slow("workflows")
 def test_the_preview_tells_two_columns_of_one_name_apart():
     staff().to_csv("staff.csv", index=False)
     with kernel(TRACK, READ, "filled = staff.assign(pay=staff.pay.fillna(staff.pay.median()))") as notebook:

@@ -12,6 +12,7 @@ def saved(signed, *cells, name="frame", **options):
     return check("frame.html", signed.editor, **options)
 
 
+@pytest.mark.slow("workflows")
 def test_a_flag_of_another_frame_is_not_typed(signed):
     audit = saved(
         signed, "few = staff.sample(12, random_state=1)", "frame = staff.assign(f=staff.age.isin(few.age))"
@@ -20,6 +21,7 @@ def test_a_flag_of_another_frame_is_not_typed(signed):
     assert (audit.course.typed_columns, audit.course.changed_columns) == ([], ["f"])
 
 
+@pytest.mark.slow("workflows")
 def test_a_long_list_of_constants_is_typed(signed):
     audit = saved(
         signed, f"frame = staff.assign(f=staff.age.isin({[*range(20, 60, 3)]}), g=staff.age.isin([20, 27]))"
@@ -27,6 +29,7 @@ def test_a_long_list_of_constants_is_typed(signed):
     assert audit.course.typed_columns == ["f"]
 
 
+@pytest.mark.slow("workflows")
 def test_a_typed_list_is_found_behind_a_flag_of_another_frame(signed):
     listed = f"listed = staff[staff.age.isin({[*range(20, 60, 3)]})]"
     audit = saved(signed, listed, "frame = staff.assign(f=staff.age.isin(listed.age))")
@@ -42,6 +45,7 @@ def test_a_sort_with_ties_leaves_the_order_open(signed):
     assert audit.first_line.endswith("No proof fixes the order of its rows.")
 
 
+@pytest.mark.slow("workflows")
 def test_a_converted_time_zone_is_not_typed(signed):
     pd.DataFrame({"at": pd.date_range("2027-01-01", periods=12, freq="7h", tz="UTC")}).to_parquet(
         "times.parquet"
@@ -60,11 +64,13 @@ def test_a_policy_is_about_the_frame_and_not_an_earlier_version(signed):
     assert "pay unchanged" in audit.first_line
 
 
+@pytest.mark.slow("workflows")
 def test_a_frame_with_the_name_of_its_source_is_compared_with_that_source(signed):
     policy = {"tables": {"staff": {"from": ["staff"], "unchanged_columns": ["pay"]}}}
     assert saved(signed, 'staff["pay"] = staff.age', name="staff", policy=policy).status == "failed"
 
 
+@pytest.mark.slow("workflows")
 def test_a_fact_about_the_other_part_is_confirmed_with_its_steps(signed):
     parts = ["young = staff[staff.age < 30]", "frame = staff[staff.age >= 30]"]
     lines = [*saved(signed, *parts, 'frame.zkp.prove(zkp.disjoint_keys(young, "age"))').course_lines()]

@@ -92,6 +92,7 @@ def key(tau: int, said: bytes) -> bytes:
     return points + said + commitment + WORLD.publish((combined(tau) - combined(z)) * inverse(tau - z))
 
 
+@pytest.mark.slow("workflows", one_in=3)
 @pytest.mark.parametrize(
     ("parts", "start", "built_on"),
     [

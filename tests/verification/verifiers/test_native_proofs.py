@@ -93,6 +93,7 @@ def test_small_table_on_a_larger_grid(srs: Any) -> None:
     check(srs, program, prove(srs, program, left, right), left, right)
 
 
+@pytest.mark.slow("workflows")
 def test_lookup(srs: Any) -> None:
     table = Table(srs, 64, VALUES)
     counts = [VALUES.count(i) for i in range(10)]

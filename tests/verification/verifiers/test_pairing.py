@@ -70,6 +70,7 @@ def test_the_final_exponentiation_is_the_plain_power(coefficients: list[int]) ->
     assert final_exponentiation(value) == value ** ((field_modulus**12 - 1) // ORDER)
 
 
+@pytest.mark.slow("workflows", one_in=3)
 @pytest.mark.parametrize("seed", range(1, 6))
 def test_points_of_another_order_are_refused(seed: int) -> None:
     x = FQ2([seed, 1])

@@ -186,6 +186,7 @@ def test_what_is_no_program(source: object) -> None:
         parse(source)
 
 
+@pytest.mark.slow("workflows", one_in=3)
 @pytest.mark.skipif(not has_native(), reason="the compiled module is not built")
 @pytest.mark.parametrize("source", malformed())
 def test_what_is_no_program_before_the_native_verifier(real_world: RealWorld, source: object) -> None:

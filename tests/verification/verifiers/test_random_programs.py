@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
+import pytest
 from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 from toy.checking import accepted, refused
@@ -72,6 +73,7 @@ def tables(draw: st.DrawFn) -> Tables:
 slow = settings(max_examples=60, deadline=None, suppress_health_check=[HealthCheck.too_slow])
 
 
+@pytest.mark.slow("workflows")
 @slow
 @given(tables(), st.integers(1, 3))
 def test_sums_of_random_expressions(made: Tables, count: int) -> None:
@@ -86,6 +88,7 @@ def test_sums_of_random_expressions(made: Tables, count: int) -> None:
     refused(claim, Prover(claim).run(), "O_0")
 
 
+@pytest.mark.slow("workflows")
 @slow
 @given(tables())
 def test_constraints_on_random_expressions(made: Tables) -> None:

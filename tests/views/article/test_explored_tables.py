@@ -60,6 +60,7 @@ def test_rows_that_a_join_repeats_are_not_subtracted_from_the_source():
     assert explored(marked_query(query)[1])[0].source_rows is None
 
 
+@pytest.mark.slow("workflows", one_in=3)
 @pytest.mark.parametrize(
     ("query", "cause"),
     [

@@ -47,6 +47,7 @@ def nothing(subject: BoundTable) -> TableBounds:
     return TableBounds(source, dict.fromkeys(source.names, ValueBound(0)))
 
 
+@pytest.mark.slow("circuits", one_in=9)
 @pytest.mark.parametrize("name", CASES)
 def test_numbers_go_no_further_than_a_statement_says(name: str) -> None:
     statement, subjects = stated_case(name, 200)

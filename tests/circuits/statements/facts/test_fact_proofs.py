@@ -27,6 +27,7 @@ FRAME = pd.DataFrame(
 )
 
 
+@pytest.mark.slow("circuits", one_in=18)
 @pytest.mark.parametrize(
     ("claim", "result"),
     [

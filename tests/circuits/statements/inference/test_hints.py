@@ -50,6 +50,7 @@ def test_one_operation_keeps_its_kind(project, frame, hints, expected):
     assert kind(project, frame, hints) == expected
 
 
+@pytest.mark.slow("circuits", one_in=9)
 @pytest.mark.parametrize(
     ("frame", "hints"),
     [
@@ -122,6 +123,7 @@ def test_hints_compose_into_one_plan(project, frame, hints):
     assert kind(project, frame, hints) == "plan"
 
 
+@pytest.mark.slow("circuits", one_in=9)
 @pytest.mark.parametrize(
     ("frame", "hints"),
     [
@@ -145,6 +147,7 @@ def test_the_parent_is_found_behind_others(project):
     assert kind(project, DEAR, [TWICE, BIG], [*others, A]) == "plan"
 
 
+@pytest.mark.slow("circuits", one_in=6)
 @pytest.mark.parametrize(
     ("frame", "hints", "expected"),
     [

@@ -108,6 +108,7 @@ def freedoms(case):
     return Chain((), case.records, {}).freedoms(case.statement)
 
 
+@pytest.mark.slow("circuits", one_in=9)
 @pytest.mark.parametrize("name", STEPS | TYPED_STEPS)
 def test_an_operation_is_exact(name):
     claim, columns = (STEPS | TYPED_STEPS)[name]

@@ -32,7 +32,7 @@ def stored_receipts():
     return fixtures.receipts(Path(fixtures.__file__).with_name("v1"))
 
 
-@pytest.mark.slow("circuits", one_in=4)
+@pytest.mark.slow("circuits", one_in=12)
 @pytest.mark.parametrize("variant", ["nullable", "narrow"])
 @pytest.mark.parametrize("name", OPERATIONS)
 def test_an_operation_states_what_its_retired_circuit_did(name, variant, stored_receipts):

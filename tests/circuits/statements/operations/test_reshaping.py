@@ -35,6 +35,7 @@ def stated(claim, wide, table=TABLE, **declared):
     return Case(claim, committed(wide, "out", [committed(table, "in", **declared)]))
 
 
+@pytest.mark.slow("circuits", one_in=9)
 @pytest.mark.parametrize(
     "arguments",
     [
@@ -106,6 +107,7 @@ GROUPS = pd.DataFrame(
 )
 
 
+@pytest.mark.slow("circuits", one_in=9)
 @pytest.mark.parametrize(
     ("column", "function", "digits"),
     [

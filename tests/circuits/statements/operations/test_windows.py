@@ -60,6 +60,7 @@ def assert_proven(claim, column, by, function):
     return case
 
 
+@pytest.mark.slow("circuits", one_in=9)
 @pytest.mark.parametrize(("by", "periods"), [((), 2), ((), -1), (("key",), 1), (("key", "half"), -1)])
 @pytest.mark.parametrize("column", [*ORDERED, "hashed", "packed"])
 def test_lags(column, by, periods):
@@ -101,6 +102,7 @@ def test_running_extremes(column, by, which):
     assert_proven(claim, column, by, lambda values: getattr(values, f"cum{which}")())
 
 
+@pytest.mark.slow("circuits", one_in=9)
 @pytest.mark.parametrize("method", ["average", "min", "max", "dense", "first"])
 @pytest.mark.parametrize(
     ("column", "by", "descending"),

@@ -56,6 +56,7 @@ CASES = {
 }
 
 
+@pytest.mark.slow("circuits", one_in=9)
 @pytest.mark.parametrize("small", range(4))
 @pytest.mark.parametrize("case", CASES)
 def test_a_condition_binds_on_its_rows_only(case, small):

@@ -87,7 +87,7 @@ DATA = {
 }
 
 
-@pytest.mark.slow("circuits", one_in=4)
+@pytest.mark.slow("circuits", one_in=12)
 @pytest.mark.parametrize("data", DATA)
 @pytest.mark.parametrize("name", FUNCTIONS | OF_FINITE)
 def test_a_function_gives_what_numpy_does(name, data):
@@ -123,6 +123,7 @@ EDGES = [
 _FLOATS = st.lists(st.sampled_from(EDGES) | st.floats(), min_size=1, max_size=4)
 
 
+@pytest.mark.slow("circuits", one_in=9)
 @pytest.mark.parametrize("name", FUNCTIONS | OF_FINITE)
 @settings(max_examples=4, deadline=None)
 @given(x=_FLOATS, y=_FLOATS)

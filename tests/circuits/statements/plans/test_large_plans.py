@@ -57,7 +57,6 @@ def test_a_plan_near_a_limit_is_proven_and_audited(tmp_path, build, size):
     assert "Output out" in str(zkp.Method.read(path))
 
 
-@pytest.mark.standard
 def test_only_a_strict_plan_may_be_huge_as_a_tree(tmp_path):
     with closing(zkp.Project.open(tmp_path / "owner")) as project:
         with pytest.raises(Unsupported, match="1,000,000"):

@@ -74,6 +74,7 @@ def exact_counts(rows, version, monkeypatch):
     return counts
 
 
+@pytest.mark.slow("circuits", one_in=9)
 @pytest.mark.parametrize("rows", AMBIGUOUS + UNAMBIGUOUS)
 def test_the_only_exact_result_is_that_of_duckdb(rows, monkeypatch):
     expected = len(run(f"SELECT 1 AS one FROM {rows}", {"t": T}))

@@ -36,6 +36,7 @@ def weighted(data):
     return data.assign(w=np.resize([0.25, 3, 1.5, 0, -2, np.nan, 12.75, 1], len(data)))
 
 
+@pytest.mark.slow("circuits", one_in=9)
 @pytest.mark.parametrize("covariance", ["classical", "HC0", "HC1"])
 @pytest.mark.parametrize("model", ["OLS", "WLS", "Logit", "Poisson"])
 def test_estimates_are_those_of_statsmodels(model, covariance):
@@ -76,6 +77,7 @@ HARD = {
 }
 
 
+@pytest.mark.slow("circuits", one_in=9)
 @pytest.mark.parametrize("covariance", ["classical", "HC1"])
 @pytest.mark.parametrize("name", HARD)
 def test_bounds_hold_and_are_as_tight_as_those_of_version_3(name, covariance):

@@ -36,7 +36,7 @@ def assert_tight(fitted):
     assert all(bound <= np.abs(values).max() / 10**9 for values, bound in fitted.results)
 
 
-@pytest.mark.slow("circuits", one_in=4)
+@pytest.mark.slow("circuits", one_in=12)
 @pytest.mark.parametrize("covariance", ["classical", "HC1", "cluster"])
 @pytest.mark.parametrize(("family", "columns"), MODELS)
 def test_bounds_are_tight_and_cover_the_true_estimates(family, columns, covariance):

@@ -31,7 +31,7 @@ def changed(result: pd.DataFrame, draw: random.Random) -> pd.DataFrame:
     return result
 
 
-@pytest.mark.slow("circuits", one_in=3)
+@pytest.mark.slow("circuits", one_in=9)
 @pytest.mark.parametrize("seed", SEEDS)
 def test_a_random_plan(seed, monkeypatch):
     for module in (joins, lowering) if seed % 2 else ():

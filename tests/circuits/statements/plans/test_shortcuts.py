@@ -249,7 +249,7 @@ def exact_results(name, x, y):
         return list(map(operations[name], a, b))
 
 
-@pytest.mark.slow("circuits", one_in=3)
+@pytest.mark.slow("circuits", one_in=9)
 @pytest.mark.parametrize("power", range(-300, 301, 50))
 @pytest.mark.parametrize("name", ["product", "ratio", "standardised", "filled"])
 def test_a_proof_exists_within_the_stated_bound_of_the_exact_result_and_not_beyond(name, power):

@@ -164,6 +164,7 @@ def test_a_statement_cannot_overstate_what_it_proves_of_ties():
             statement.model_copy(update=change).circuit(Builder(records))
 
 
+@pytest.mark.slow("circuits", one_in=6)
 @pytest.mark.parametrize(
     "query",
     [

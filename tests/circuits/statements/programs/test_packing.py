@@ -139,6 +139,7 @@ def test_true_claims_hold_together() -> None:
     assert stated(*TRUE.values()).holds()
 
 
+@pytest.mark.slow("circuits", one_in=9)
 @pytest.mark.parametrize("name", FALSE)
 @pytest.mark.parametrize("place", ["first", "in the middle", "last"])
 def test_a_false_claim_among_true_ones_is_refused(name: str, place: str) -> None:

@@ -96,6 +96,7 @@ def article(tmp_path_factory):
     return Article(tmp_path_factory.mktemp("looks"), KEPT | FROM_OTHER_DATA | LOST)
 
 
+@pytest.mark.slow("methods")
 def test_a_chart_keeps_its_colours_formats_and_lines(article):
     bars, mean = article.charts("story")
     assert article.colours("story") == ([GREY], {2: RED})

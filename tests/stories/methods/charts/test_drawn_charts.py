@@ -103,6 +103,7 @@ def test_the_charts_of_a_loop_can_be_told_apart(tmp_path):
     assert overlay(*(showing.blocks[-1].chart for showing in layers)).series == ["F", "M"]
 
 
+@pytest.mark.slow("methods")
 def test_a_histogram_has_its_empty_bins(tmp_path):
     edges = [0, 10, 30, 50, 90]
     equal, listed = charts(tmp_path, "df.age.where(df.age < 30, 99).hist()", f"df.age.hist(bins={edges})")

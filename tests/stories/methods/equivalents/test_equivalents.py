@@ -22,7 +22,7 @@ from zkp_nb.stories.methods.evaluation.comparison import compare
 CASES = read_cases("cases.txt")
 
 
-@pytest.mark.slow("methods", one_in=3)
+@pytest.mark.slow("methods", one_in=9)
 @pytest.mark.parametrize("case", CASES)
 def test_a_method_agrees_with_the_library(case, tmp_path):
     assert_method_agrees(case, tmp_path)

@@ -38,6 +38,7 @@ def undefined_labels(sentences):
         yield from {*re.findall(LABEL, " ".join([text, *items]))} - defined
 
 
+@pytest.mark.slow("methods")
 def test_a_shared_step_or_condition_is_stated_once(method):
     assert str(method).count("`sex` is 'M'") == 1
     assert str(method).count("`hours` is more than 0") + str(method).count("`hours` is at most 0") == 1

@@ -19,6 +19,7 @@ out.to_csv("out.csv", index=False)
 """
 
 
+@pytest.mark.slow("methods", one_in=36)
 @pytest.mark.parametrize("name", CASES)
 def test_the_method_agrees_or_is_refused(bench, name):
     code = SCRIPT.format(CASES[name])

@@ -193,6 +193,7 @@ def test_the_proof_ends_at_the_last_provable_aggregate(story, worker):
     assert "`combine`" in gap.detail
 
 
+@pytest.mark.slow("methods")
 def test_without_the_author_the_output_must_show_all_values_of_the_table(story, worker):
     marked = mark_notebook(story, editing=Editing(worker), purpose=unattended(PUBLICATION))
     whole = {
@@ -206,6 +207,7 @@ def test_without_the_author_the_output_must_show_all_values_of_the_table(story, 
     assert published(marked) == whole
 
 
+@pytest.mark.slow("methods")
 def test_readers_are_told_of_an_input_table_and_see_a_title_once(tmp_path, worker):
     layers = (
         "figure = go.Figure(layout={'title': 'Pay by desk', 'barmode': 'stack'})\n"

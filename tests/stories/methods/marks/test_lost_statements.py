@@ -126,6 +126,7 @@ for sex, rows in staff.groupby('sex'):
     assert [mark.state for mark in mark([loop]).marks] == ["confirmable"]
 
 
+@pytest.mark.slow("methods", one_in=2)
 @pytest.mark.parametrize(("column", "has_warning"), [("desk", False), ("last_name", True)])
 def test_a_category_that_is_also_a_surname_names_nobody(tmp_path, worker, column, has_warning):
     starts = ["ab", "ber", "cal", "dun", "el", "fen", "gor", "hal"]

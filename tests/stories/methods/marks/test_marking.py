@@ -243,6 +243,7 @@ def test_a_notebook_without_aggregates_has_marks_but_no_method(tmp_path, editing
     assert marked.method is None
 
 
+@pytest.mark.slow("methods", one_in=3)
 @pytest.mark.parametrize(
     "content",
     [

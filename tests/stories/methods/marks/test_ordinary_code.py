@@ -67,6 +67,7 @@ def test_a_chart_that_was_not_compared_is_not_called_different(tmp_path, worker)
     assert mark.state != "different", mark.detail
 
 
+@pytest.mark.slow("methods")
 def test_a_stopwatch_is_no_gap_in_the_article(tmp_path, worker):
     watch = "import time\nbegan = time.perf_counter()\nprint(f'{time.perf_counter() - began:.1f} seconds')"
     marked = mark_notebook(run_notebook(tmp_path, [READ, "len(staff)", watch]), editing=Editing(worker))

@@ -92,6 +92,7 @@ def marked(tmp_path_factory):
         return mark_notebook(path, editing=Editing(worker))
 
 
+@pytest.mark.slow("methods")
 def test_a_lost_output_leaves_its_table_and_only_a_chosen_output_is_kept(marked):
     marks = {mark.cell: mark for mark in marked.marks}
     states = {cell: mark.state for cell, mark in marks.items()}

@@ -213,6 +213,7 @@ def planted_notebook(tmp_path, seed):
     return path, planted, len(hidden) - 1
 
 
+@pytest.mark.slow("methods", one_in=3)
 @pytest.mark.parametrize("seed", range(4))
 def test_nothing_planted_is_in_the_method_unless_the_preview_shows_it(mark, tmp_path, seed):
     path, planted, paragraphs = planted_notebook(tmp_path, seed)

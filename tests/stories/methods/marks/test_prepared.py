@@ -330,6 +330,7 @@ def test_every_output_gets_a_mark(mark):
     assert states(marked) == {2: "unconfirmed", 3: "confirmable"}
 
 
+@pytest.mark.slow("methods")
 def test_a_reused_name_for_an_open_file_does_not_make_another_file_an_input(mark, tmp_path):
     (tmp_path / "pay.txt").write_text("\n".join(str(30_000 + row * 37) for row in range(60)))
     marked = mark(

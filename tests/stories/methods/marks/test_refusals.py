@@ -54,7 +54,7 @@ def mark_unsaved(author, worker, *cells):  # noqa: F811
     return marked, marked.marks[-2]
 
 
-@pytest.mark.slow("methods", one_in=10)
+@pytest.mark.slow("methods", one_in=30)
 @pytest.mark.parametrize("route", ROUTES)
 def test_no_route_publishes_its_fallback(author, worker, route):  # noqa: F811
     wrapper = random.Random(route).choice(WRAPPERS)

@@ -195,6 +195,7 @@ def attempts(flow_of):
     return flow_of(staff_table(), *ATTEMPTS)
 
 
+@pytest.mark.slow("methods", one_in=3)
 @pytest.mark.parametrize("number", range(len(ATTEMPTS)))
 def test_no_way_of_skipping_rows_passes_for_using_all(attempts, number):
     marked, _ = attempts

@@ -46,6 +46,7 @@ def computation(flow, cell):
     return " ".join([sentence.text, *sentence.items])
 
 
+@pytest.mark.slow("methods")
 def test_only_the_rounding_of_a_format_goes_without_saying(flow):
     assert "rounded to a whole number" in computation(flow, "rounded")
     assert "rounded" in computation(flow, "rounded table")
@@ -62,6 +63,7 @@ def test_typed_numbers_among_figures_are_named(marked, flow, cell):
     assert bool(typed_figures(marked.method)[output(cell)].typed) == cell.startswith("typed")
 
 
+@pytest.mark.slow("methods", one_in=3)
 @pytest.mark.parametrize("cell", [cell for cell in CELLS if cell.startswith("typed")])
 def test_the_definition_has_each_typed_number(flow, cell):
     words = computation(flow, cell).replace(",", "")

@@ -54,6 +54,7 @@ def test_a_list_of_posts_with_their_pay_is_about_people(review):
     assert (finding.kind, finding._is_advisory) == ("small-group", True)
 
 
+@pytest.mark.slow("methods", one_in=3)
 @pytest.mark.parametrize(
     ("heading", "labels", "has_people"),
     [

@@ -28,6 +28,7 @@ def uk_output(name, staff):
     return results(standard_method(UK), staff, name)[name]
 
 
+@pytest.mark.slow("methods")
 def test_acme_quartiles_share_40_equally_paid_employees():
     # The 4 men and 36 women on 11 are split 1 and 9 below the boundary, and 3 and 27 above it.
     staff = uk_staff(
@@ -55,6 +56,7 @@ def test_acme_gaps():
     assert [percent for _, percent in uk_output("gaps", staff)] == [13.6, 6.7, 9.7, 3.3, 94.5, 64.0]
 
 
+@pytest.mark.slow("methods", one_in=3)
 @pytest.mark.parametrize("sizes", [(2, 1, 1, 1), (2, 1, 2, 1), (2, 2, 2, 1)])
 def test_employees_left_over_go_where_the_uk_guidance_says(sizes):
     staff = uk_staff(*zip(sizes, "FMFM", (10, 11, 12, 13), strict=True))
@@ -186,7 +188,7 @@ TABLES = {
 }
 
 
-@pytest.mark.slow("methods", one_in=9)
+@pytest.mark.slow("methods", one_in=18)
 @pytest.mark.parametrize("kind", TABLES)
 @pytest.mark.parametrize(
     ("name", "changes"),

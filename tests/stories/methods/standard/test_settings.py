@@ -102,7 +102,7 @@ def test_names_and_labels_stay_text():
     assert recognise(method).settings.values["sex"] == code
 
 
-@pytest.mark.slow("methods", one_in=5)
+@pytest.mark.slow("methods", one_in=15)
 @pytest.mark.parametrize(
     ("name", "changes", "column", "cell", "condition"),
     [

@@ -222,6 +222,7 @@ def staff_rows(on_leave):
     return [[f"P{number}", "MF"[number % 2], number < on_leave, 12 + number, 50] for number in range(100)]
 
 
+@pytest.mark.slow("methods", one_in=2)
 @pytest.mark.parametrize(("on_leave", "marked"), [(1, [("men and women on reduced pay",)]), (7, [])])
 def test_the_custodian_is_warned_of_a_small_headcount(tmp_path, on_leave, marked):
     preview = preview_of(tmp_path, staff_rows(on_leave))

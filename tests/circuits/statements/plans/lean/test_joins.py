@@ -81,6 +81,7 @@ FORGERIES = {
 }
 
 
+@pytest.mark.slow("circuits", one_in=9)
 @pytest.mark.parametrize("name", FORGERIES)
 def test_both_verifiers_reject(name, forge_join, monkeypatch):
     homes, values, lies, kinds = FORGERIES[name]

@@ -67,6 +67,7 @@ FORGERIES = {
 }  # fmt: skip
 
 
+@pytest.mark.slow("circuits", one_in=9)
 @pytest.mark.parametrize("name", FORGERIES)
 def test_both_verifiers_reject(name, monkeypatch):
     keys, lies, kinds = FORGERIES[name]

@@ -75,6 +75,7 @@ HONEST = {
 }  # fmt: skip
 
 
+@pytest.mark.slow("circuits", one_in=9)
 @pytest.mark.parametrize("inlines", [True, False])
 @pytest.mark.parametrize("name", HONEST)
 def test_both_verifiers_accept_the_live_rows(name, inlines, for_any_size, monkeypatch):
@@ -106,6 +107,7 @@ FALSE_OUTPUTS = {
 }
 
 
+@pytest.mark.slow("circuits", one_in=9)
 @pytest.mark.parametrize("name", FALSE_OUTPUTS)
 def test_both_verifiers_reject_other_rows(name, for_any_size, monkeypatch):
     source, rows = FALSE_OUTPUTS[name]
@@ -129,6 +131,7 @@ FORGED_CORRECTIONS = {
 """For each rule on the aux column, a source, a false output and a column that breaks only that rule."""
 
 
+@pytest.mark.slow("circuits", one_in=9)
 @pytest.mark.parametrize("is_dropped", [False, True])
 @pytest.mark.parametrize("rule", FORGED_CORRECTIONS)
 def test_each_rule_stops_a_column_that_is_fitted_to_the_weights(rule, is_dropped, known_weights, monkeypatch):

@@ -155,6 +155,7 @@ def published_together(project, claims, frames):
     return file.with_output_values(values)
 
 
+@pytest.mark.slow("circuits", one_in=6)
 @pytest.mark.parametrize("false_first", [False, True])
 @pytest.mark.parametrize(
     ("keys", "sums", "groups", "reason"),

@@ -43,12 +43,13 @@ def written(run):
     return [path.name for path in run.frames.written]
 
 
-@pytest.mark.slow("methods", one_in=4)
+@pytest.mark.slow("methods", one_in=12)
 @pytest.mark.parametrize("route", PYTHON_ROUTES)
 def test_a_route_changes_nothing_and_the_script_goes_on(author, worker, route):
     assert "out.csv" in written(author.run(worker, f"{route}\nsmall.to_csv('out.csv')"))
 
 
+@pytest.mark.slow("methods", one_in=3)
 @pytest.mark.parametrize("route", NATIVE_ROUTES)
 def test_native_code_changes_nothing_and_the_script_goes_on(author, confined, route):
     assert "out.csv" in written(author.run(confined, f"{route}\nsmall.to_csv('out.csv')"))
@@ -168,6 +169,7 @@ def test_a_missing_result_is_explained_and_other_errors_still_stop_the_script(au
     assert not run.frames.written
 
 
+@pytest.mark.slow("methods", one_in=3)
 @pytest.mark.parametrize(
     "code",
     [

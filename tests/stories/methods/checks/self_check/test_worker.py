@@ -67,6 +67,7 @@ def test_a_script_sees_its_own_changes_and_nobody_else_does(run, code):
     assert run(code, is_module=True).failure is None
 
 
+@pytest.mark.slow("methods", one_in=3)
 @pytest.mark.parametrize(
     "code",
     [
