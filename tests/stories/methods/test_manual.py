@@ -79,7 +79,7 @@ def test_the_readme_works_in_its_order(notebook, tmp_path, monkeypatch):
     monkeypatch.setenv("ZKP_NB_DATA", str(tmp_path / ".data"))
     monkeypatch.delenv("ZKP_NB_SIGNING_KEY", raising=False)
     shutil.copy(ROOT / "notebooks/staff.csv", ".")
-    _, _, prove, track, ask, sign, check = (code for _, code in code_blocks("README.md"))
+    _, _, prove, track, plain, ask, sign, check = (code for _, code in code_blocks("README.md"))
     for cell in (prove, track, ask):
         notebook.run(cell)
     run_shell(sign, os.environ)
@@ -87,7 +87,10 @@ def test_the_readme_works_in_its_order(notebook, tmp_path, monkeypatch):
         notebook.run(cell)
     run_shell(check, os.environ)
     editor = Path("editor.pub").read_text().strip()
-    assert zkp.check_result("out", signers=editor).verdict == "confirmed"
+    Path("plain.py").write_text(f"import pandas as pd\nimport zkp_nb as zkp\n{plain}")
+    run_shell("python plain.py", os.environ)
+    for folder in ("out", "counts"):
+        assert zkp.check_result(folder, signers=editor).verdict == "confirmed"
 
 
 @pytest.mark.quick

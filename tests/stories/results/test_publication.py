@@ -203,8 +203,9 @@ def test_the_bases_of_a_wheel_are_the_default_and_give_no_draft(publication, tmp
     write_ptau(tmp_path / "powers.ptau", 16)
     bases = unpack_wheel_with_bases(tmp_path / "powers.ptau", tmp_path / "site")
     monkeypatch.setattr("zkp_nb.proving.public_setup.BUNDLED_BASES", bases)
-    answers = iter([True])
-    published, _ = ask(replace(publication), lambda _: next(answers))
+    questions = []
+    published, _ = ask(replace(publication), lambda question: questions.append(question) or True)
+    assert set(questions) == {"Publish it?", "Publish in spite of this?"}
     with party("reader"):
         checked = zkp.check_result(published.result, published.method.agreement_id)
     assert checked.verdict == "confirmed"

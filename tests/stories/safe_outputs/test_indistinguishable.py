@@ -117,7 +117,7 @@ def public_view(folder, job, variant, *options):
     files = sorted((folder / "out").iterdir())
     receipts = [file for file in files if file.suffix == ".zkp"]
     tables = {file.name: file.read_bytes() for file in files if file.suffix not in (".zkp", ".opening")}
-    assert len(receipts) == len(tables) > 0
+    assert len(receipts) == len(tables.keys() - {".gitignore"}) > 0
     with closing(zkp.Project(folder / ".zkp")) as project:
         texts = {file.name: file.read_text() for file in files if file.name not in tables}
         for index in range(project.ledger.size):
