@@ -50,7 +50,8 @@ retry() { "$@" || { sleep 10; "$@"; }; } # for downloads, never for tests
 conda_install() { # folder, packages of conda-forge
     local conda
     conda=$(command -v micromamba || command -v mamba || command -v conda) || fail "micromamba, mamba or conda is missing."
-    retry "$conda" create -y -q -p "$1" -c conda-forge --override-channels "${@:2}" >/dev/null
+    retry "$conda" create -y -q -p "$1" -c conda-forge --override-channels "${@:2}" >/dev/null \
+        || fail "These packages could not be installed from conda-forge: ${*:2}"
 }
 
 apt_install() ( # Debian packages; one installation at a time

@@ -27,7 +27,7 @@ if ! "${buildah[@]}" inspect --type image localhost/python-base:3.15 >/dev/null 
     # In a folder of its own, or Debian's programs would load conda-forge's libraries from /usr/local/lib.
     prefix=/usr/local/python
     rm -rf "$work/python"
-    conda_install "$work/python" --relocate-prefix "$prefix" --always-copy python=3.15 python-gil pip
+    conda_install "$work/python" --relocate-prefix "$prefix" --always-copy 'python=3.15=*_cp315' pip
     # Like the official one, it trusts the system's certificate authorities, and has neither bytecode nor Python's tests.
     ln -sf /etc/ssl/certs/ca-certificates.crt "$work/python/ssl/cert.pem"
     find "$work/python/lib/python3.15" -type d \( -name __pycache__ -o -name test -o -name idle_test \) -prune -exec rm -r {} +
