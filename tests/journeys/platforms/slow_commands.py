@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.stories.methods.marks.authoring import READ, run_notebook
+from tests.stories.methods.marks.authoring import READ, run_notebook, staff_table
 
 pytestmark = pytest.mark.slow("windows")
 
@@ -30,8 +30,19 @@ def test_an_author_publishes_from_a_folder_with_a_space(tmp_path):
     author.mkdir()
     run_notebook(author, [READ, "staff.groupby('sex').pay.sum()"])
     printed = zkp(author, "publish", "pay.ipynb", "--setup", "draft", "--yes")
-    check = printed.rpartition("they run: zkp ")[2].split()
+    check = printed.rpartition("they run: zkp ")[2].splitlines()[0].split()
     assert json.loads(zkp(author, *check, "--json"))["verdict"] == "draft"
+
+
+def test_a_delivery_is_replaced_and_checked(tmp_path):
+    author = tmp_path / "Data désk"
+    author.mkdir()
+    staff_table().to_csv(author / "staff.csv", index=False)
+    for name, age in (("older", 40), ("oldest", 50)):
+        (author / "job.py").write_text(f"{READ}\nstaff[staff.age >= {age}].to_parquet('{name}.parquet')")
+        zkp(author, "run", "--deliver", "out", "job.py")
+    assert [file.name for file in (author / "out").glob("*.parquet")] == ["oldest.parquet"]
+    assert json.loads(zkp(author, "check", "out", "--json"))["verdict"] == "draft"
 
 
 def test_the_four_steps(tmp_path):

@@ -61,7 +61,7 @@ class Stack:
                 shared = source.replace("secrets-", "secrets/") if source.startswith("secrets-") else target
                 volume = self.folder / (f"{name}-data" if shared == "data" else shared)
                 volume.mkdir(exist_ok=True)
-                container.path(layout.HOME).mkdir(parents=True, exist_ok=True)
+                container.path(layout.HOME / target).parent.mkdir(parents=True, exist_ok=True)
                 container.path(layout.HOME / target).symlink_to(volume)
         return container
 
