@@ -35,6 +35,7 @@ from zkp_nb.notebook.replacing import earlier_delivery, note_own_delivery, repla
 from zkp_nb.notebook.trails import SavedTrail, collect_trail
 from zkp_nb.proving.project.signatures import signers_setups_folder
 from zkp_nb.receipt import Dataset
+from zkp_nb.signing.author import ensure_key, unasked_author
 from zkp_nb.table.delivered import parquet_of
 from zkp_nb.util.git import keep_from_git
 from zkp_nb.util.scratch import confidential_folder, temporary_folder_error
@@ -238,6 +239,8 @@ def _parquet(name: str, frame: object) -> bytes:
 def _openings(records: Mapping[str, DatasetRecord], *, quiet: bool) -> dict[str, Opening]:
     with session.watched(quiet) as progress:
         project = session.project()
+        if any(project._setups.signed.is_signers(record.srs_id) for record in records.values()):
+            ensure_key(unasked_author())  # It seals these openings, and a colleague may have none yet.
         datasets = {name: project.workspace.recorder.dataset(record) for name, record in records.items()}
         return {name: project.opening(dataset, progress) for name, dataset in datasets.items()}
 

@@ -28,6 +28,7 @@ from tests.verification.trails.conftest import (
 from tests.verification.trails.deliveries_helpers import TRACK, steps_of
 from zkp_nb.cli import run
 from zkp_nb.formats.embedded import embedded_receipts
+from zkp_nb.ledger.keys import own_signer
 from zkp_nb.notebook import session
 from zkp_nb.verification.openings import Opening
 
@@ -334,3 +335,13 @@ again = pd.read_csv('stage.csv')"""
     with kernel(TRACK, READ, cell, "%zkp_track wait"):
         states = {version.name: version.state for version in session.tracking.versions()}
     assert states == {"staff": "committed", "older": "proven", "again": "proven"}
+
+
+@pytest.mark.slow("workflows")
+def test_a_colleague_without_a_key_gets_one_with_their_first_delivery(delivered):
+    cells = 'paid = pd.read_parquet("clean/paid.parquet")', "young = paid[paid.age < 40]"
+    with party("newcomer"), kernel("%zkp_track on", *cells) as notebook:
+        notebook.run("zkp.deliver('young', young=young, with_setup=False)")
+        key = str(own_signer().key)
+    assert key.startswith("author+")
+    assert check("young", delivered.editor, authors=[delivered.author, key]).verdict == "confirmed"
