@@ -64,8 +64,7 @@ def create_app(
         version=API_VERSION,
         description=_DESCRIPTION,
         lifespan=lifespan,
-        docs_url=None,
-        redoc_url=None,
+        docs=None,
         openapi_url="/api/v1/openapi.json",
         # Its own would hold addresses and messages of errors; see `zkp_nb.server.tracing`.
         telemetry={"tracing": False, "metrics": False, "logs": False, "auto_configure": False},
