@@ -73,3 +73,20 @@ def test_a_server_that_states_no_format_is_refused(settings, tmp_path, monkeypat
     state_newest_format(monkeypatch, None)
     with serving(create_app(settings())) as url, pytest.raises(LedgerError, match="older than"):
         Project.connect(url, token(), folder=tmp_path / "project")
+
+
+def test_ancestors_are_read_from_a_server_that_cannot_leave_out_descendants(settings, tmp_path, monkeypatch):
+    state_newest_format(monkeypatch, 11)
+    app = create_app(settings())
+    queries = []
+
+    @app.middleware("http")
+    async def note_query(request, respond):
+        if request.url.path == "/api/v1/lineage":
+            queries.append(set(request.query_params))
+        return await respond(request)
+
+    with serving(app) as url, closing(Project.connect(url, token(), folder=tmp_path / "project")) as project:
+        source = project.commit(pd.DataFrame({"x": [1, 2]}), "t")
+        assert project.ledger.lineage([source.id], with_descendants=False).entries
+    assert queries == [{"dataset"}]

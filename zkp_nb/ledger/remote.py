@@ -227,8 +227,9 @@ class RemoteLedger:
         """The entries about these dataset ids, their ancestors and their descendants, as the server lists them."""
         entries: dict[int, LoggedEntry] = {}
         unreadable, complete = set[int](), True
-        # A server of 0.5.0 ignores it, and lists more.
-        query = {} if with_descendants else {"descendants": "false"}
+        # A server of 0.6.0 refuses the parameter, and always lists descendants.
+        lists_all = with_descendants or self._newest_format < DELIVERY_FORMAT
+        query = {} if lists_all else {"descendants": "false"}
         for start in range(0, len(datasets), MAX_DATASETS):
             part = datasets[start : start + MAX_DATASETS]
             found = self._fetch_together("/api/v1/lineage", part, **query)
