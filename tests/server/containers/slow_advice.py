@@ -129,7 +129,8 @@ def lose_all_but_a_server_with_more(operator, client, name):
     wait_for_standbys(stack, backed_up)
     wait_for_backups(stack, backed_up)
     earlier = operator.checkout / name
-    operator.shell(f"cp -a backups {earlier}")
+    # A scheduled verification may delete its scratch folder meanwhile.
+    operator.shell(f"mkdir {earlier} && tar -cC backups --exclude='.verifying-*' . | tar -xpC {earlier}")
     client.prove(name)
     newest = checkpoint(client)
     wait_for_standbys(stack, newest["size"])
