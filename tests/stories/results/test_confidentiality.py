@@ -27,12 +27,14 @@ from zkp_nb.util.scratch import LastingFolder, confidential_folder
 from zkp_nb.verification.loading.sizes import unpacked_size
 
 HOLDS_DATA = """
-import sys
+import select, sys
 from zkp_nb.util.scratch import confidential_folder
 with confidential_folder() as folder:
     (folder / "payroll.csv").touch()
     print(flush=True)
-    sys.stdin.read()
+    # Python would not handle a signal that arrives just before one endless wait.
+    while not select.select([sys.stdin], [], [], 0.1)[0]:
+        pass
 """
 
 

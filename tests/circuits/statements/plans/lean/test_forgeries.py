@@ -22,7 +22,7 @@ from tests.circuits.statements.plans.lean.helpers import (
 from tests.circuits.statements.plans.shortcut_forgeries_helpers import prove_regardless
 from tests.circuits.statements.plans.shuffles_helpers import FIRST_TWO, PLACE, ROWS, SHUFFLE
 from zkp_nb import _core
-from zkp_nb.circuits.plans import circuit, constraints, statement
+from zkp_nb.circuits.plans import circuit, constraint_compiler, constraints, statement
 from zkp_nb.circuits.plans.constraints import Balance, Nonnegative, Zero
 from zkp_nb.circuits.plans.inlining import WitnessLayout
 from zkp_nb.circuits.plans.shuffle_sums import shuffle_sums
@@ -243,7 +243,7 @@ def test_a_prover_who_fits_the_places_to_known_weights_changes_the_weights(monke
     forger = forge(FIRST_TWO, FIVE, table(x=[13, 14]), {"_shuffle_table 0": places})
     with monkeypatch.context() as patch:
         patch.setattr(
-            constraints,
+            constraint_compiler,
             "shuffle_sums",
             lambda shuffle, _, **options: shuffle_sums(shuffle, known_id, **options),
         )
